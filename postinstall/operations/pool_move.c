@@ -388,7 +388,8 @@ static int admit(struct rf_step_env *env, struct job *job, rf_error **err)
     rf_autoerror rf_error *why = NULL;
     if (check_guest(job, &why) == 0 && !has_work(job))
         return 0;
-    if (!why && check_space(env, job, &why) == 0 && choose_mode(env, job, &why) == 0 &&
+    if (!why && rf_sharing_require_leader(job->guest->node, job->name, job->request->pool, &why) == 0 &&
+        check_space(env, job, &why) == 0 && choose_mode(env, job, &why) == 0 &&
         rf_damage_check_if_suspect(job->guest->node, env->runner, job->name, &why) == 0)
         return 1;
     rf_autofree char *text = rf_error_text(why);
@@ -408,7 +409,7 @@ int rf_pool_move(const rf_node_model *model, struct rf_step_env *env, const stru
         return -1;
     const int admitted = admit(env, &job, err);
     if (admitted <= 0)
-        return admitted;
+        return admitted < 0 ? -1 : rf_sharing_publish(guest, env->runner, err);
     rf_lock_release(options->node_lock); /* the copy may take a day, and the claim protects the guest */
     if (rf_owner_check(job.name, err) == 0 && run_stages(env, &job, options->kill_at, err) == 0)
         return job.restart && rf_step_start.apply(env, guest, err) < 0 ? -1

@@ -36,6 +36,7 @@
 #include "postinstall/operations/supersede.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/secret.h"
+#include "postinstall/sharing/follow.h"
 
 #include <errno.h>
 #include <string.h>
@@ -239,6 +240,16 @@ static void keep_off(const rf_node_model *model, const char *name, struct rf_loc
                   name);
 }
 
+/* A host without `ha` is not fenced when it is cut off, and a failover would then start half-reverted disks. */
+static int announce(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (rf_cluster_guest_pool(model->cluster, name))
+        return rf_ha_publish(model, runner, name, err);
+    rf_ha_share_state(model, name);
+    return 0;
+}
+
 /* libvirt reverts disk after disk, and does not undo that. `record`, if given, is stored until all are reverted. */
 static int roll_back(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                      const json_t *record, char **ret_snapshot, char **ret_words, rf_error **err)
@@ -268,8 +279,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
         return rf_libvirt_fail(err, "cannot discard the saved memory of %s", name);
     if (record && rf_operation_save(model, name, record, err) < 0)
         return -1;
-    rf_ha_share_state(model, name);
-    if (revert(guest, domain, chosen, err) < 0)
+    if (announce(model, name, err) < 0 || revert(guest, domain, chosen, err) < 0)
         return -1;
     rf_rollback_pause_end(model, name, false);
     if (record && rf_operation_save(model, name, NULL, err) < 0)
@@ -325,7 +335,7 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
         rf_overlay_refuse(model, name, err) < 0 || /* the undo snapshot would be in the overlay */
         rf_overlay_refuse_deleted(model, name, err) < 0 || rf_damage_refuse_marked(model, name, err) < 0 ||
         rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0 ||
-        rf_snapshot_refuse_given_away(domain, chosen, err) < 0)
+        rf_snapshot_refuse_given_away(domain, chosen, err) < 0 || rf_sharing_require_leader(model, name, NULL, err) < 0)
         return -1;
     if (rf_domain_suspended(model->libvirt, name) && !request->discard_newer)
         return rf_fail(

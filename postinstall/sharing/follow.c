@@ -94,6 +94,33 @@ int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_
     return publish(guest, runner, true, err);
 }
 
+/* The leader of two nodes may be their survivor, and must be able to repair a guest. */
+static bool can_distribute(const rf_cluster *cluster, const json_t *answers)
+{
+    if (cluster->leader != cluster->self)
+        return cluster->leader && rf_rpc_result(answers, cluster->leader->id);
+    for (size_t i = 0; i < cluster->members_count; i++)
+        if (rf_rpc_result(answers, cluster->members[i].id))
+            return true;
+    return cluster->members_count <= 2;
+}
+
+int rf_sharing_require_leader(const rf_node_model *model, const char *name, const char *pool, rf_error **err)
+{
+    rf_autofree char *present = rf_location_of(model->root, name, 0);
+    rf_autojson json_t *record = rf_pool_load(model->root, pool ?: present), *answers = NULL;
+    if (!model->cluster || !rf_pool_shared(record))
+        return 0;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autocluster rf_cluster *cluster =
+        rf_cluster_sync(model->cluster, runner, &answers, err) < 0 ? NULL : rf_cluster_load(model->root, err);
+    if (!cluster || can_distribute(cluster, answers))
+        return cluster ? 0 : -1;
+    return rf_fail(
+        err, RF_FAILED, "%s is unchanged: %s, so a failover would miss the change; see docs/how-to/cluster.md", name,
+        cluster->leader == cluster->self ? "no other member answers" : "the cluster's leader does not answer");
+}
+
 int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
@@ -158,6 +185,13 @@ int rf_sharing_check_owner(const struct rf_node_guest *guest, rf_error **err)
 
 int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err)
 {
+    const rf_cluster *cluster = guest->node->cluster;
+    const char *name = guest->asked->name;
+    rf_autofree char *shared = rf_location_shared(guest->node->root, name);
+    if (cluster && shared && rf_sharing_is_hosted(cluster, name) &&
+        !same(rf_cluster_guest_pool(cluster, name), shared) && !is_changing(guest))
+        return rf_fail(err, RF_FAILED,
+                       "the cluster has not recorded that %s is in this pool; run 'richtfest cluster sync'", name);
     rf_autojson json_t *record = settled_record(guest);
     if (record && !json_object_get(record, "images"))
         return rf_fail(err, RF_FAILED, "no owner record lists the disks of %s; run 'richtfest apply --node'",

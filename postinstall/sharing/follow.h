@@ -12,6 +12,10 @@ bool rf_sharing_is_hosted(const rf_cluster *cluster, const char *name);
  * guests.NAME.pool. Removes the last if the disks have left their shared pool. The caller holds the guest's claim. */
 int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err);
 
+/* Call it before a change to the guest that a failover must know of. If `pool`, or with NULL the guest's pool, is shared,
+ * fails unless the leader can distribute the change. */
+int rf_sharing_require_leader(const rf_node_model *model, const char *name, const char *pool, rf_error **err);
+
 /* Fails if this node's guest lacks an image, or uses a drive or device that another member would not have. */
 int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err);
 
@@ -38,5 +42,5 @@ extern const struct rf_step_ops rf_step_share;
 /* Fails if the profile names a shared pool for the guest, but its disks are in one of this node. */
 int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err);
 
-/* Fails if this node has the guest in a shared pool, but the owner record lists no disks. */
+/* Fails if this node has the guest in a shared pool, but the owner record or the cluster state does not say so. */
 int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err);

@@ -17,6 +17,7 @@
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
 #include "postinstall/restore/test_network.h"
+#include "postinstall/sharing/follow.h"
 
 #include <errno.h>
 #include <string.h>
@@ -172,6 +173,7 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
     const bool creates = !(options->list || options->delete);
     if (!domain || (!options->list && rf_overlay_refuse_deleted(node.model, options->guest, err) < 0) ||
+        (!options->list && rf_sharing_require_leader(node.model, options->guest, NULL, err) < 0) ||
         (creates && rf_damage_refuse_marked(node.model, options->guest, err) < 0))
         return -1;
     rf_autorunner rf_runner *runner = rf_runner_real();
