@@ -122,9 +122,13 @@ def test_a_bridged_members_lan_address_is_in_dns_until_it_leaves_the_lan(domain)
     assert addresses(lan_address="192.168.178.12") == {"10.20.0.99", "192.168.178.12"}
     assert addresses() == {"10.20.0.99"}
     domain.dc.run("samba-tool", "computer", "create", "NAS")  # as by a join by hand
-    other = {"member": "nas", "fqdn": "nas.ad.test.example", "address": "10.20.0.98"}
+    other = {"member": "nas", "fqdn": "nas.ad.test.example", "address": "10.20.0.98",
+             "computer": {"name": "NAS", "password": "Aa1-one-time-password"}}
     assert "is the computer at 10.20.0.99" in domain.dc.program("enrol", given=other, check=False).stdout
     assert addresses() == {"10.20.0.99"}
+    domain.dc.run("samba-tool", "user", "enable", "NAS$")
+    domain.dc.program("enrol", given=other | {"address": "10.20.0.99"})
+    assert binds(domain.dc, "NAS$", "Aa1-one-time-password")
 
 
 @pytest.mark.core
