@@ -152,15 +152,15 @@ def test_a_copy_by_hand_finds_a_truncated_pack(node):
 
 
 def test_a_copy_by_hand_finds_a_corrupt_snapshot_file_that_the_node_has_cached(node):
-    copy_backups(node, 6)
-    node.path(f"{COPY}/snapshots/{copied(node)[0][1]}").write_bytes(b"")
-    node.refused("", "copy")
-    assert not is_current(node)
-    for path in node.path(f"{COPY}/snapshots").iterdir():
-        if not path.stat().st_size:
-            path.unlink()
+    saved = copy_backups(node, 6)
+    (corrupt := node.path(f"{COPY}/snapshots/{copied(node)[0][1]}")).write_bytes(b"")
+    done = node.backup("copy", check=False)
+    # The repair writes the snapshot again, and keeps the file with the lower of the two random ids.
+    assert (done.returncode, is_current(node)) == ((3, False) if corrupt.exists() else (0, True)), done.stdout
+    corrupt.unlink(missing_ok=True)
     node.backup("copy")
     assert node.state()["healthy"]
+    assert_restores(node, saved, 6)
 
 
 def test_an_append_only_copy_is_repaired_once_its_index_is(node):
