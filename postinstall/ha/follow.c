@@ -137,3 +137,13 @@ void rf_ha_share_state(const rf_node_model *model, const char *name)
     rf_definition_save(model->libvirt, model->root, name, NULL); /* the record may name a new snapshot */
     rf_cluster_share(model->cluster, runner, NULL);
 }
+
+/* A host without `ha` is not fenced when it is cut off, and a failover would then start half-changed disks. */
+int rf_ha_announce(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (rf_cluster_guest_pool(model->cluster, name))
+        return rf_ha_publish(model, runner, name, err);
+    rf_ha_share_state(model, name);
+    return 0;
+}

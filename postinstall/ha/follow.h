@@ -13,3 +13,6 @@ int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *nam
 /* Sends the state of a highly available guest, with the record of its operation, to the other nodes now, so that it
  * outlasts this node. If that fails, the next `cluster sync` does it. */
 void rf_ha_share_state(const rf_node_model *model, const char *name);
+
+/* The same before an operation changes the disks in place. For a guest in a shared pool, a failure is an error. */
+int rf_ha_announce(const rf_node_model *model, const char *name, rf_error **err);

@@ -181,6 +181,17 @@ static int roll_back(struct rf_step_env *env, const struct rf_guest_upgrade *upg
                    snapshot, why);
 }
 
+static int begin(const rf_node_model *model, const char *name, const char *snapshot, rf_error **err)
+{
+    rf_autojson json_t *unfinished = rf_operation_load(model->root, name);
+    if (rf_operation_begin(model, name, RF_OP_UPGRADE, json_pack("{s:s}", "snapshot", snapshot), err) < 0)
+        return -1;
+    if (rf_ha_announce(model, name, err) == 0)
+        return 0;
+    rf_operation_save(model, name, unfinished, NULL);
+    return rf_wrap(err, "%s is unchanged, because the cluster cannot record its upgrade", name);
+}
+
 /* `stages`: the guest's program has the commands prepare, stop and resume. */
 static int install(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, bool stages, rf_error **err)
 {
@@ -188,13 +199,11 @@ static int install(struct rf_step_env *env, const struct rf_guest_upgrade *upgra
     rf_autofree char *snapshot = take_snapshot(env, upgrade->guest, err);
     const rf_node_model *model = upgrade->guest->node;
     const char *name = upgrade->guest->asked->name;
-    if (!snapshot ||
-        rf_operation_begin(model, name, RF_OP_UPGRADE, json_pack("{s:s}", "snapshot", snapshot), err) < 0) {
+    if (!snapshot || begin(model, name, snapshot, err) < 0) {
         if (stages)
             run_command(env, upgrade, "resume", NULL);
         return -1;
     }
-    rf_ha_share_state(model, name);
     const int result = run_in_guest(env, upgrade, snapshot, &error) < 0 ? roll_back(env, upgrade, snapshot, error, err)
                                                                         : rf_operation_save(model, name, NULL, err);
     rf_ha_share_state(model, name);

@@ -240,16 +240,6 @@ static void keep_off(const rf_node_model *model, const char *name, struct rf_loc
                   name);
 }
 
-/* A host without `ha` is not fenced when it is cut off, and a failover would then start half-reverted disks. */
-static int announce(const rf_node_model *model, const char *name, rf_error **err)
-{
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_cluster_guest_pool(model->cluster, name))
-        return rf_ha_publish(model, runner, name, err);
-    rf_ha_share_state(model, name);
-    return 0;
-}
-
 /* libvirt reverts disk after disk, and does not undo that. `record`, if given, is stored until all are reverted. */
 static int roll_back(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                      const json_t *record, char **ret_snapshot, char **ret_words, rf_error **err)
@@ -279,7 +269,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
         return rf_libvirt_fail(err, "cannot discard the saved memory of %s", name);
     if (record && rf_operation_save(model, name, record, err) < 0)
         return -1;
-    if (announce(model, name, err) < 0 || revert(guest, domain, chosen, err) < 0)
+    if (rf_ha_announce(model, name, err) < 0 || revert(guest, domain, chosen, err) < 0)
         return -1;
     rf_rollback_pause_end(model, name, false);
     if (record && rf_operation_save(model, name, NULL, err) < 0)

@@ -203,6 +203,32 @@ static char *newer_backup(struct rf_step_env *env, const struct rf_node_guest *g
                                  "it is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)");
 }
 
+static char *describe_unpublished(const char *pool, const char *name)
+{
+    return rf_format("pool %s may have newer disks of %s (see docs/how-to/pools.md#without-an-owner-record)", pool,
+                     name);
+}
+
+/* The node may have been lost after a move into a pool, but before the cluster recorded it. */
+static char *disks_in_unrecorded_pool(const struct rf_node_guest *guest)
+{
+    const rf_node_model *model = guest->node;
+    const char *name = guest->asked->name;
+    rf_autofree char *own = rf_node_image_path(model, name, 0);
+    if (rf_guest_placement(guest) != RF_GUEST_LOST || rf_image_reachable(own))
+        return NULL;
+    for (size_t i = 0; i < model->profile->storage.pools_count; i++) {
+        if (!model->profile->storage.pools[i].shared)
+            continue;
+        const char *pool = model->profile->storage.pools[i].name;
+        rf_autojson json_t *record = rf_owner_load_complete(pool, name, NULL);
+        rf_autofree char *boot = rf_pool_image(model->root, pool, name, 0);
+        if (record || rf_image_reachable(boot))
+            return describe_unpublished(pool, name);
+    }
+    return NULL;
+}
+
 /* The disks of a lost node's guest in a shared pool, before this node has taken them over. */
 static char *disks_in_shared_pool(const struct rf_node_guest *guest)
 {
@@ -218,10 +244,7 @@ static char *disks_in_shared_pool(const struct rf_node_guest *guest)
     if (record && json_object_get(rf_cluster_guest(guest->node->cluster, name), "lost"))
         return rf_format("pool %s has the current disks of %s, and 'richtfest apply --node' takes them over", pool,
                          name);
-    if (rf_image_on_volume(boot) || rf_image_reachable(boot))
-        return rf_format("pool %s may have newer disks of %s (see docs/how-to/pools.md#without-an-owner-record)", pool,
-                         name);
-    return NULL;
+    return rf_image_on_volume(boot) || rf_image_reachable(boot) ? describe_unpublished(pool, name) : NULL;
 }
 
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
@@ -230,7 +253,9 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
     if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 || /* only the images would be kept */
         rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;
-    rf_autofree char *loss = unfinished_live_restore(guest) ?: disks_in_shared_pool(guest) ?: newer_copy(env->runner, guest, supersession);
+    rf_autofree char *loss = unfinished_live_restore(guest) ?: disks_in_shared_pool(guest);
+    if (!loss)
+        loss = disks_in_unrecorded_pool(guest) ?: newer_copy(env->runner, guest, supersession);
     if (!loss && guest->node->cluster && !rf_guest_has_disks_of(env->runner, guest, supersession->lineage))
         loss = rf_kept_disks_newer(env->runner, guest, supersession);
     if (!loss)

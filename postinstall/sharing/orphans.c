@@ -29,7 +29,8 @@ int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
     json_t *entry;
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
     {
-        const bool listed = strcmp(rf_pool_text(entry, "pool"), pool) == 0;
+        /* A lost node may have moved its guest here before the cluster recorded that. */
+        const bool listed = strcmp(rf_pool_text(entry, "pool"), pool) == 0 || json_object_get(entry, "lost");
         for (size_t i = 0; (listed || !rf_sharing_is_hosted(cluster, name)) && i < RF_GUEST_DISKS_MAX; i++) {
             rf_autofree char *path = rf_pool_image("", pool, name, i);
             rf_autojson json_t *file = json_string(path);

@@ -33,3 +33,19 @@ def test_a_move_that_the_cluster_has_missed_raises_an_alert(shared):  # noqa: F8
     assert "pool/bulk/failover/box" in problems(host)
     host.run(*line.split())
     assert "pool/bulk/failover/box" not in problems(host)
+
+
+def test_disks_whose_move_the_cluster_has_missed_outlive_their_node(shared):  # noqa: F811
+    """The last test, because it removes a node."""
+    former, heir = shared.host, shared.others[0]
+    former.run("virsh", "destroy", "box", check=False)
+    richtfest(former, "guest move box --pool main")
+    richtfest(former, "backup run box")
+    richtfest(heir, "cluster takeover")
+    former.run("richtfest", "guest", "move", "box", "--pool", "bulk", check=False,
+               RICHTFEST_KILL_AT="move/clean-2:after")
+    former.power_off()
+    richtfest(heir, f"cluster remove {former.name} --abandon-guests")
+    for node in shared.others:
+        assert "deleted" not in richtfest(node, "pool prune bulk --yes")
+    assert "may have newer disks of box" in refused(heir, "richtfest backup restore box")
