@@ -96,10 +96,10 @@ int rf_test_network_create(const rf_node_model *model, rf_runner *runner, const 
     return configured;
 }
 
-/* A restore test and a trial may start at the same time. */
+/* A restore test and a trial may start at the same time, and an interrupted trial keeps its devices. */
 static char *tap_name(const struct rf_test_network *network, unsigned number)
 {
-    return rf_format("%s-%u", network->name ? "rfc" : "rft", number);
+    return network->name ? rf_format("rfc-%d-%u", (int)getpid(), number) : rf_format("rft-%u", number);
 }
 
 char *rf_test_network_new_tap(struct rf_test_network *network)

@@ -46,6 +46,7 @@ def test_a_backup_from_proxmoxs_writer_has_its_checksums(node):
     configure(node, drivers="plain, firmware: uefi")
     output = richtfest(node, "guest", "import", "box", "/root/vm.vma.zst")
     assert all(hint in output for hint in ("`drivers: virtio-scsi`", f"`uuid: {UUID}`", "not imported: efidisk0"))
+    assert all(hint in output for hint in ("`mac: ", "`clock: local`", "`hyperv: true`"))
     for disk, stream in zip(DISKS, ("drive-scsi1", "drive-scsi0"), strict=True):
         node.run("qemu-img", "check", disk)
         node.run("qemu-img", "convert", "-O", "raw", disk, "/tmp/raw")
@@ -147,7 +148,7 @@ def test_a_trial_is_isolated_and_leaves_nothing(node):
     richtfest(node, "guest", "clone", "box", "--trial")
     wait_for(lambda: node.path("/var/log/libvirt/qemu/box.trial-console.log").read_text() == BOTH, "the trial's boot")
     links = node.run("ip", "-n", "box.trial", "-brief", "link").stdout
-    assert re.findall(r"^\S+", links, re.M)[-2:] == ["guests", "rfc-0"] and "rfc-" not in node.run("ip", "link").stdout
+    assert re.search(r"^guests .*\nrfc-\d+-0 .*\n\Z", links, re.M) and "rfc-" not in node.run("ip", "link").stdout
     assert ":67 " in node.run("ss", "-N", "box.trial", "-Hlun").stdout
     node.virsh("qemu-monitor-command", "--hmp", "box.trial", 'qemu-io -d sata0-0-3 "write -P 65 512 8"')
     refused(node, "box.trial exists", "guest", "clone", "box", "--trial")

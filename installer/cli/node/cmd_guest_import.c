@@ -58,6 +58,8 @@ static void tell_hardware(const struct rf_node_guest *guest, const char *const *
         printf("the VM had more cores than the profile gives it; to match, set `cores: %u`\n", appliance.ovf.cores);
     if (appliance.ovf.memory > guest->memory)
         printf("the VM had more memory than the profile gives it; to match, set `memory: %s`\n", memory);
+    if (appliance.ovf.windows && !guest->recipe->hyperv)
+        printf("the VM runs Windows, which is faster with `hyperv: true`\n");
     if (appliance.backup)
         tell_proxmox(guest, &appliance.pve);
 }
