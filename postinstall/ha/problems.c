@@ -37,8 +37,7 @@ static void add_failovers(json_t *problems, const rf_cluster *cluster, time_t no
         struct tm parts;
         if (from && to && now - when < FAILOVER_SECONDS && gmtime_r(&when, &parts) &&
             strftime(stamp, sizeof(stamp), "%Y-%m-%d %H:%M UTC", &parts))
-            add(problems, key, "guest %s failed over from %s and was restarted on %s at %s", replica.guest, from, to,
-                stamp);
+            add(problems, key, "guest %s failed over from %s to %s at %s", replica.guest, from, to, stamp);
     }
 }
 

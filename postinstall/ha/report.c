@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/owner.h"
 #include "postinstall/storage/pool.h"
@@ -27,13 +28,21 @@ static int require_writable(const char *name, rf_error **err)
     return 0;
 }
 
+static int require_listed(const rf_node_model *node, const char *name, const json_t *record, rf_error **err)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(node, name);
+    if (json_array_size(json_object_get(record, "images")) < disks.count)
+        return rf_fail(err, RF_FAILED, "its owner record lacks a disk; run 'richtfest cluster sync' on its node");
+    return 0;
+}
+
 static void add_pool(json_t *report, const rf_node_model *node, const struct rf_replica *replica)
 {
     rf_autoerror rf_error *error = NULL, *local = NULL;
     rf_autojson json_t *record = rf_owner_load_complete(replica->pool, replica->guest, &error);
     const bool usable = record && require_writable(replica->pool, &error) == 0;
-    if (record && rf_domain_process(replica->guest))
-        rf_sharing_require_portable(node, replica->guest, &local);
+    if (record && rf_domain_process(replica->guest) && rf_sharing_require_portable(node, replica->guest, &local) == 0)
+        require_listed(node, replica->guest, record, &local);
     rf_autofree char *why = rf_error_text(error), *obstacle = rf_error_text(local);
     json_object_update_new(report,
                            json_pack("{s:b,s:s*,s:s*}", "pool", usable, "pool_error", why, "obstacle", obstacle));

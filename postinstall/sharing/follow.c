@@ -193,7 +193,9 @@ int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err
         return rf_fail(err, RF_FAILED,
                        "the cluster has not recorded that %s is in this pool; run 'richtfest cluster sync'", name);
     rf_autojson json_t *record = settled_record(guest);
-    if (record && !json_object_get(record, "images"))
+    rf_autojson json_t *wanted = record && shared ? rf_owner_describe(guest, shared) : NULL;
+    const json_t *listed = json_object_get(record, "images");
+    if (record && (!listed || (wanted && !json_equal(listed, json_object_get(wanted, "images")))))
         return rf_fail(err, RF_FAILED, "no owner record lists the disks of %s; run 'richtfest apply --node'",
                        guest->asked->name);
     return 0;

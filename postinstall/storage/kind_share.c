@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define QEMU_USER "libvirt-qemu"
+#define AS_QEMU RF_ARGV("setpriv", "--reuid=" QEMU_USER, "--regid=" QEMU_USER, "--clear-groups")
 #define NFS_OPTIONS "vers=4,hard,retry=0,nodev,nosuid,noexec,nosymfollow"
 #define ANY_SHARED RF_POOL_RUN_DIR "/nfs.shared"
 
@@ -88,12 +89,28 @@ static void keep_private(const json_t *pool, struct rf_pool_usage *usage)
 {
     rf_autofree char *images = path_in(pool, RF_POOL_IMAGES);
     rf_autofree char *output = rf_pool_ask(
-        RF_ARGV("find", images, "-maxdepth", "0", "(", "-perm", "/027", "-o", "!", "-group", QEMU_USER, ")"),
+        RF_ARGV("find", images, "-maxdepth", "0", "(", "-perm", "/027", "-o", "!", "-perm", "-010", "-o", "!", "-group",
+                QEMU_USER, ")"),
         RF_ARGV("!", "(", "-exec", "chgrp", QEMU_USER, "{}", ";", "-exec", "chmod", "710", "{}", ";", ")", "-print"),
         NULL);
     if (output && *output)
         snprintf(usage->health, sizeof(usage->health),
                  "other accounts can reach its images; give their directory the mode 710");
+}
+
+/* Running guests have their images open, so otherwise only the next start would notice. */
+static void check_reachable(const json_t *pool, struct rf_pool_usage *usage)
+{
+    rf_autofree char *inside = path_in(pool, RF_POOL_IMAGES "/.");
+    rf_autoerror rf_error *error = NULL;
+    rf_autofree char *found = rf_pool_ask_optional(AS_QEMU, RF_ARGV("stat", "--format=%i", inside), &error);
+    rf_autofree char *why = rf_error_text(error);
+    if (found ? *found : !strstr(why, strerror(EACCES)))
+        return;
+    usage->degraded = usage->read_only = true;
+    snprintf(usage->health, sizeof(usage->health), "%s",
+             found ? "its directory '" RF_POOL_IMAGES "' is missing on the server; put it back"
+                   : "QEMU cannot reach its images; give the exported directory and '" RF_POOL_IMAGES "' the mode 711");
 }
 
 /* Both clients send every statfs(2) to the server. */
@@ -110,6 +127,8 @@ static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error *
     check_writable(pool, ret_usage);
     if (rf_pool_shared(pool) && !ret_usage->read_only)
         keep_private(pool, ret_usage);
+    if (!ret_usage->read_only)
+        check_reachable(pool, ret_usage);
     return 0;
 }
 
@@ -142,8 +161,7 @@ static int check_rights(const json_t *pool, const char *images, rf_error **err)
     if (rf_make_dirs(images, 0711, err) < 0 || rf_pool_change(RF_ARGV("touch", trial), NULL, NULL, err) < 0 ||
         rf_pool_change(RF_ARGV("chown", QEMU_USER, trial), NULL, NULL, err) < 0)
         return rf_wrap(err, "root needs full access (for NFS, export it with rw and no_root_squash)");
-    if (rf_pool_change(RF_ARGV("setpriv", "--reuid=" QEMU_USER, "--regid=" QEMU_USER, "--clear-groups"),
-                       RF_ARGV("test", "-x", images), NULL, NULL) < 0)
+    if (rf_pool_change(AS_QEMU, RF_ARGV("test", "-x", images), NULL, NULL) < 0)
         return rf_fail(err, RF_FAILED, "QEMU cannot enter %s; give the exported directory the mode 711", images);
     return 0;
 }

@@ -3,6 +3,8 @@
 
 import os
 
+import json
+
 import pytest
 
 from conftest import LOGS
@@ -52,6 +54,25 @@ def test_a_missing_owner_record_raises_an_alert(model):
     (model.site.export / "box.owner").unlink()
     assert "pool/bulk/failover/box" in cases.problems(model.host)
     assert model.in_pool() and "pool/bulk/failover/box" not in cases.problems(model.host)
+
+
+def test_an_outdated_owner_record_raises_an_alert(model):
+    assert model.in_pool()
+    record = json.loads((path := model.site.export / "box.owner").read_text())
+    path.write_text(json.dumps(record | {"images": record["images"][:1]}))
+    assert "pool/bulk/failover/box" in cases.problems(model.host)
+
+
+def test_images_that_qemu_cannot_reach_raise_an_alert(model):
+    assert model.in_pool()
+    node, export, images = model.others[0], model.site.export, model.site.export / "images"
+    export.chmod(0o700)
+    assert "pool/bulk/degraded" in cases.problems(node) and "QEMU cannot reach" in richtfest(node, "pool start bulk")
+    export.chmod(0o711)
+    away = images.rename(export / "away")
+    assert "pool/bulk/degraded" in cases.problems(node)
+    away.rename(images).chmod(0o700)
+    assert "pool/bulk/degraded" not in cases.problems(node) and images.stat().st_mode & 0o777 == 0o710
 
 
 def test_a_deletion_names_the_disks_that_it_leaves(model):

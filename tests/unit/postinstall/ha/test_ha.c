@@ -328,7 +328,7 @@ static void a_failover_is_reported_for_a_day(void **state)
     const json_t *problem = json_array_get(json_object_get(soon, "problems"), 0);
     assert_string_equal(rf_json_string(problem, "key"), "failover/crm");
     assert_string_equal(rf_json_string(problem, "message"),
-                        "guest crm failed over from musterkunde-n1 and was restarted on n2 at 1970-01-01 00:01 UTC");
+                        "guest crm failed over from musterkunde-n1 to n2 at 1970-01-01 00:01 UTC");
     assert_int_equal(json_array_size(json_object_get(later, "problems")), 0);
     fixture_close(&fixture);
 }
