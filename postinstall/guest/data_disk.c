@@ -36,8 +36,8 @@ int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
         if (rf_exists(path))
             return rf_fail(err, RF_FAILED,
                            "disk %zu of %s is not in the profile; list it in `data_disks` again, or shut the guest "
-                           "down, run 'sudo virsh detach-disk %s %s --config' if it is still attached, and move that "
-                           "file away, with the mode 600; a rollback to a snapshot that includes the disk needs "
+                           "down, run 'sudo virsh detach-disk %s %s --config' if it is still attached, and add '.kept' "
+                           "to that file's name; a rollback to a snapshot that includes the disk needs "
                            "it again",
                            i + 1, guest->asked->name, guest->asked->name, path);
     }
@@ -149,12 +149,14 @@ static int refuse_stray(const struct rf_node_guest *guest, size_t index, rf_erro
     rf_autofree char *infix = rf_disk_infix(index), *file = rf_format("%s%s.qcow2", guest->asked->name, infix);
     rf_autofree char *own = rf_guest_disk_at(guest, index);
     rf_autojson json_t *found = rf_pool_files(guest->node->root, file);
-    if (!json_array_size(found) || !rf_guest_settled(guest))
+    const char *stray = json_string_value(json_array_get(found, 0));
+    if (!stray || !rf_guest_settled(guest))
         return 0;
     return rf_fail(err, RF_FAILED,
-                   "disk %zu of %s is not created empty, because %s may be that disk; to use it, move it to %s; "
+                   "disk %zu of %s is not created empty, because %s may be that disk; to use it, %s to %s; "
                    "otherwise rename or delete it",
-                   index + 1, guest->asked->name, json_string_value(json_array_get(found, 0)), own);
+                   index + 1, guest->asked->name, stray,
+                   rf_image_on_volume(stray) ? "copy it with 'qemu-img convert -O qcow2'" : "move it", own);
 }
 
 static int create(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index, const char *path,

@@ -234,9 +234,10 @@ static int sort_disks(const rf_node_model *model, const char *name, json_t *disk
         const size_t position = position_of(disks, i);
         rf_autojson json_t *disk = json_incref(json_array_get(disks, position));
         if (!disk && !guest)
-            return rf_fail(err, RF_FAILED,
-                           "the export would leave out %s, which is detached; attach it to %s, or move it away",
-                           own.items[i].image, name);
+            return rf_fail(
+                err, RF_FAILED,
+                "the export would leave out %s, which is detached; attach it to %s, or add '.kept' to its name",
+                own.items[i].image, name);
         if (!disk)
             return rf_guest_require_disks(guest, err);
         json_array_remove(disks, position);

@@ -9,7 +9,9 @@ from test_operations import SEEDS
 
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
+from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, richtfest
+from richtfest_lab.nodes.shared_site import apply_edited
 from richtfest_lab.operations import cases, walk
 from richtfest_lab.operations.cases import do, problems, refused
 from richtfest_lab.operations.commands import Command, await_boot
@@ -91,3 +93,21 @@ def test_a_walk(model_cluster, seed, monkeypatch):
 
     monkeypatch.setattr(model_cluster, "reset", reset_into_the_pool)
     walk.walk(model_cluster, seed, 60, 0)
+
+
+def test_a_removed_data_disk_that_is_kept_as_advised_is_not_pruned(pooled):
+    node, disk = pooled.host, f"{BULK}/box.disk2.qcow2"
+    node.run("cp", f"{STATE}/profile.yaml", "/root/former.yaml")
+    assert "add '.kept'" in apply_edited(node, lambda profile: profile["guests"][0].pop("data_disks"))
+    node.virsh("destroy", "box", check=False)
+    node.virsh("detach-disk", "box", disk, "--config")
+    node.run("mv", disk, f"{disk}.kept")
+    richtfest(node, "apply --node")
+    assert "deleted" not in richtfest(node, "pool prune bulk --yes")
+    node.virsh("destroy", "box", check=False)
+    node.run("mv", f"{disk}.kept", disk)
+    assert "copy it with 'qemu-img convert" in refused(node, "richtfest apply /root/former.yaml")
+    node.run("qemu-img", "convert", "-O", "qcow2", disk, f"{POOL}/box.disk2.qcow2")
+    richtfest(node, "apply --node")
+    richtfest(node, "pool prune bulk --yes")
+    pooled.check()
