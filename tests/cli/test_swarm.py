@@ -88,11 +88,12 @@ def test_the_guest_checks_the_resolved_mounts(mount, reason):
 
 
 @pytest.mark.parametrize(("kind", "source"), [
-    ("volume", "db"), ("volume", "renamed"), ("bind", "/opt/data/"), ("bind", "/opt/data/sub")])
+    ("volume", "db"), ("volume", "renamed"), ("volume", "bound"), ("bind", "/opt/data/"), ("bind", "/opt/data/sub")])
 def test_no_service_leaves_its_data_even_if_another_stays(kind, source):
     services = {name: {"volumes": [{"type": kind, "source": source}],
                        "deploy": {"placement": {"constraints": [f"node.hostname == {name}"]}}} for name in ("b", "a")}
-    config = {"services": services, "volumes": {"renamed": {"name": "app_db"}}}
+    bound = {"driver_opts": {"type": "none", "o": "bind", "device": "/opt/data"}}
+    config = {"services": services, "volumes": {"renamed": {"name": "app_db"}, "bound": bound}}
     (found,) = load(SCRIPTS / "stack_rules.py", "stack_rules").placement_mistakes(
         config, ["a", "b"], {}, {"app_db": "a", "/opt/data": "a"})
     assert "is on a, so service b would not find it" in found

@@ -124,6 +124,7 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
     ("init: true", "environment: [A=$UNSET]", "uses UNSET without a value"),
     ("init: true", "volumes: [/srv/data:/data]", "would find /srv/data empty"),
     ("init: true", "volumes: ['./conf:/conf:ro']", "mounts a relative path"),
+    ("init: true", "volumes: ['../conf:/conf:ro']", "mounts a relative path"),
     ("init: true", "volumes: [/data]", "would lose /data at each update"),
     ("init: true", "build: .", "has `build`"),
     ("init: true", "mistyped: ${APP_PASSWORD}", "mistyped is not allowed"),

@@ -17,7 +17,8 @@ import swarm
 import yaml  # type: ignore[import]
 from swarm import Json
 
-PROJECT = "/run/richtfest-stack"  # holds passwords, and exists only during a deployment
+SCRATCH = "/run/richtfest-stack"  # holds passwords, and exists only during a deployment
+PROJECT = SCRATCH + "/p" * 8  # so that a relative path with ".." stays in there, and is recognized
 COMPOSE, ADDED = PROJECT + "/compose.yaml", PROJECT + "/.richtfest/added.json"
 VOLUMES = swarm.STATE + "/volumes.json"
 SCHEDULE_SECONDS = 60
@@ -27,8 +28,8 @@ START_SECONDS = 10  # until Swarm has begun an update, if there is one
 
 
 def write_project(settings: Json) -> None:
-    shutil.rmtree(PROJECT, ignore_errors=True)
-    guest.directory(PROJECT, 0o700)
+    shutil.rmtree(SCRATCH, ignore_errors=True)
+    guest.directory(SCRATCH, 0o700)
     for file in settings.get("files", []):
         guest.put(f"{PROJECT}/{file['path']}", file["text"], 0o600)
     guest.put(COMPOSE, settings["compose"], 0o600)
@@ -53,7 +54,7 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
         raise swarm.Unusable(swarm.redacted(str(error))) from error
     if "ignoring IP-address" in done.stderr:
         raise swarm.Unusable("Swarm publishes a port on all addresses; remove the address or the port from `ports`")
-    if mistakes := [*stack_rules.mistakes(config, settings["port"], PROJECT),
+    if mistakes := [*stack_rules.mistakes(config, settings["port"], SCRATCH),
                     *stack_rules.unsubstituted(config, settings.get("files", []), set(variables))]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
     for name, service in config["services"].items():
@@ -212,7 +213,7 @@ def deploy(settings: Json, members: list[str], once_checked: Callable[[], None])
         done = swarm.docker("stack", "deploy", "--detach=true", "--prune", "--with-registry-auth",
                             "--resolve-image=changed", "-c", COMPOSE, "-c", ADDED, swarm.STACK, variables=variables)
     finally:
-        shutil.rmtree(PROJECT, ignore_errors=True)
+        shutil.rmtree(SCRATCH, ignore_errors=True)
     replicas = {name: service.get("deploy", {}).get("replicas", 1) for name, service in config["services"].items()}
     guest.put(swarm.SERVICES, json.dumps(replicas), 0o600)
     for line in done.stderr.splitlines():

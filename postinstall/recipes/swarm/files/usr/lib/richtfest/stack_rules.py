@@ -68,7 +68,7 @@ def service_mistakes(config: Json, service: Json, project: str) -> Iterator[str]
 
 
 def mistakes(config: Json, port: int, project: str) -> list[str]:
-    """`config` is the output of `docker stack config` for the files in the directory `project`."""
+    """`config` is the output of `docker stack config` for the files below the directory `project`."""
     found = [f"service {name} {text}" for name, service in config["services"].items()
              for text in service_mistakes(config, service, project)]
     if not any(entry.get("published") == port and entry.get("protocol", "tcp") == "tcp"
@@ -77,11 +77,21 @@ def mistakes(config: Json, port: int, project: str) -> list[str]:
     return found
 
 
+def volume_name(config: Json, key: str) -> str:
+    return (config.get("volumes", {}).get(key) or {}).get("name") or f"{STACK}_{key}"
+
+
+def bound_path(options: Json) -> str:
+    """The host path behind a volume with these driver options, or ""."""
+    return os.path.normpath(options["device"]) if "bind" in options.get("o", "") and options.get("device") else ""
+
+
 def stored_name(config: Json, mount: Json) -> str:
-    """The host path, or the volume's name in Docker."""
+    """The host path, or else the volume's name in Docker."""
     if mount["type"] == "bind":
         return os.path.normpath(mount["source"])
-    return (config.get("volumes", {}).get(mount["source"]) or {}).get("name") or f"{STACK}_{mount['source']}"
+    volume = config.get("volumes", {}).get(mount["source"]) or {}
+    return bound_path(volume.get("driver_opts", {})) or volume_name(config, mount["source"])
 
 
 def overlap(one: str, other: str) -> bool:
@@ -122,7 +132,8 @@ def written(config: Json, name: str) -> set[str]:
 
 def written_now(task: Json) -> set[str]:
     """The same for the specification of a task in Docker."""
-    return {os.path.normpath(mount["Source"]) for mount in task.get("ContainerSpec", {}).get("Mounts", [])
+    return {bound_path(mount.get("VolumeOptions", {}).get("DriverConfig", {}).get("Options", {})) or
+            os.path.normpath(mount["Source"]) for mount in task.get("ContainerSpec", {}).get("Mounts", [])
             if mount.get("Source") and not mount.get("ReadOnly") and not mount["Source"].endswith(".sock")}
 
 
@@ -165,7 +176,7 @@ def changed_networks(config: Json, existing: set[str], known: Json) -> Iterator[
 def changed_volumes(config: Json, known: Json) -> Iterator[str]:
     """Docker ignores the options of a volume that exists. Adds new volumes to `known`."""
     for key, volume in config.get("volumes", {}).items():
-        name = stored_name(config, {"type": "volume", "source": key})
+        name = volume_name(config, key)
         options = [(volume or {}).get("driver", "local"), (volume or {}).get("driver_opts", {})]
         if not (volume or {}).get("external") and known.setdefault(name, options) != options:
             yield f"Docker cannot change the driver or options of the volume {key}; give it another name"
