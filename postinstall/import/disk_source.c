@@ -35,6 +35,7 @@ struct sectors {
     uint64_t length;
 };
 
+#define UNLESS_BACKUP ", or if it is a vzdump backup, give it as the only file"
 #define MAGIC(text) text, sizeof(text) - 1
 
 static const struct {
@@ -52,11 +53,11 @@ static const struct {
     {0, MAGIC("\xbe\xba\xfe\xca\0\0\0\0"), NULL, RF_SNAPSHOT_REFUSAL}, /* SEsparse */
     {0, MAGIC("# Disk DescriptorFile"), NULL, DESCRIPTOR_REFUSAL},
     {0, MAGIC("VMA\0"), NULL, "this is a vzdump backup, which must be the only file given"},
-    {0, MAGIC("\x1f\x8b\x08"), NULL, "the file is gzip-compressed; decompress it first"},
+    {0, MAGIC("\x1f\x8b\x08"), NULL, "the file is gzip-compressed; decompress it first" UNLESS_BACKUP},
     {0, MAGIC("\3757zXZ\0"), NULL, "the file is xz-compressed; decompress it first"},
-    {0, MAGIC("\x28\xb5\x2f\xfd"), NULL, "the file is zstd-compressed; decompress it first"},
-    {0, MAGIC("P*M\x18"), NULL, "the file is zstd-compressed; decompress it first"},
-    {0, MAGIC("\x89LZO"), NULL, "the file is LZO-compressed; decompress it first"},
+    {0, MAGIC("\x28\xb5\x2f\xfd"), NULL, "the file is zstd-compressed; decompress it first" UNLESS_BACKUP},
+    {0, MAGIC("P*M\x18"), NULL, "the file is zstd-compressed; decompress it first" UNLESS_BACKUP},
+    {0, MAGIC("\x89LZO"), NULL, "the file is LZO-compressed; decompress it first" UNLESS_BACKUP},
     {0, MAGIC("BZh"), NULL, "the file is bzip2-compressed; decompress it first"},
     {0, MAGIC("PK\x03\x04"), NULL, "this is a ZIP archive; extract it first"},
     {0, MAGIC("<?xml"), NULL, "this is an XML file; an OVF descriptor must be the only file given"},

@@ -134,10 +134,13 @@ static int import_guest(const char *name, const char *const *files, const struct
     warn_of_mixed_times(files);
     warn_of_snapshots(guest, files);
     tell_hardware(guest, files);
-    if (guest->directory)
+    if (guest->directory && rf_guest_foreign(guest))
+        printf("that run registers it in DNS, but does not join it to the domain; see "
+               "docs/how-to/windows.md#join-again\n");
+    else if (guest->directory)
         printf("that run also enrols it again with the domain controller %s\n", guest->directory->asked->name);
     if (guest->recipe->serves_directory)
-        printf("that run also enrols its domain members again\n");
+        printf("that run also enrols its domain members again, except custom and image guests\n");
     return 0;
 }
 
