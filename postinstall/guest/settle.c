@@ -9,6 +9,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/seed_read.h"
+#include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
@@ -44,13 +45,16 @@ static void detach(virDomainPtr domain, const struct rf_node_guest *guest, const
 }
 
 /* Without the seed from its next start on. */
-static int redefine(virConnectPtr connection, const struct rf_node_guest *guest, rf_error **err)
+static int redefine(struct rf_step_env *env, virDomainPtr former, const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autoxml xmlDoc *document = rf_domain_xml(guest, false);
-    rf_autofree char *text = rf_xml_text(document);
-    rf_autodomain virDomainPtr domain = virDomainDefineXML(connection, text);
+    rf_autofree char *before = virDomainGetXMLDesc(former, VIR_DOMAIN_XML_INACTIVE);
+    rf_autofree char *dropped = rf_added_devices_keep(guest, before, document), *text = rf_xml_text(document);
+    rf_autodomain virDomainPtr domain = virDomainDefineXML(virDomainGetConnect(former), text);
     if (!domain || virDomainSetAutostart(domain, !guest->directory && !guest->node->cluster) < 0)
         return rf_libvirt_fail(err, "cannot redefine guest %s without its seed", guest->asked->name);
+    if (dropped)
+        rf_step_note(env, "%s", dropped);
     return 0;
 }
 
@@ -82,7 +86,7 @@ static int settle_apply(struct rf_step_env *env, const void *arg, rf_error **err
     }
     if (guest->recipe->fetch.installer && rf_installer_drive_eject(domain, seed, err) < 0)
         return -1;
-    if (redefine(connection, guest, err) < 0)
+    if (redefine(env, domain, guest, err) < 0)
         return -1;
     if (rf_remove_file(seed, err) < 0 || rf_artefact_drop_drive(guest, err) < 0)
         return -1;

@@ -33,7 +33,8 @@ static bool is_data_disk(const char *serial)
     return *number && !number[strspn(number, "0123456789")];
 }
 
-/* The serial numbers are those of domain_xml.c. A CD drive's own media are hidden files with the guest's name. */
+/* The serial numbers are those of domain_xml.c. A CD drive's own media are hidden files with the guest's name,
+ * or its seed or answer CD. */
 static char *added_disk(const char *name, const xmlNode *disk)
 {
     const xmlNode *source = rf_xml_child(disk, "source");
@@ -45,7 +46,7 @@ static char *added_disk(const char *name, const xmlNode *disk)
     const bool own_path = strstr(path ?: image, image) || starts_with(path, "/dev/drbd");
     if (!source)
         return strstr("sdb sdc sds", target ?: "") ? NULL : rf_format("the empty drive %s", target);
-    if (strstr(path ?: "", hidden) || (own_path && strstr(path ?: "", ".answers.iso")) ||
+    if (strstr(path ?: "", hidden) || (own_path && strstr(path ?: "", "/richtfest-seeds/")) ||
         (serial && (strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0)) ||
         (serial && own_path && (strncmp(name, serial, SERIAL_MAX) == 0 || is_data_disk(serial))))
         return NULL;
@@ -187,14 +188,18 @@ char *rf_added_devices_list(const struct rf_node_guest *guest)
     return rf_added_devices_dropped(guest, devices);
 }
 
-char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next)
+char *rf_added_devices_keep(const struct rf_node_guest *guest, const char *xml, xmlDoc *next)
 {
+    rf_autoxml xmlDoc *former = xml ? rf_xml_parse("domain", xml, NULL) : NULL;
     rf_autojson json_t *before = describe(guest->asked->name, former, false);
     for (xmlNode *device = xmlFirstElementChild(devices_of(former)); device; device = xmlNextElementSibling(device))
         if (is(device, "hostdev")) /* its address may be taken now, and libvirt refuses a second boot order */
             rf_xml_remove(xmlAddChild(devices_of(next), xmlDocCopyNode(device, next, 1)),
                           (const char *const[]){"address", "boot", NULL});
-    return rf_added_devices_dropped(guest, before);
+    rf_autofree char *list = rf_added_devices_dropped(guest, before);
+    return list ? rf_format("the new definition of %s drops devices; if it needs them, add them again: %s",
+                            guest->asked->name, list)
+                : NULL;
 }
 
 char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain)

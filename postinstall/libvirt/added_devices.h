@@ -6,9 +6,9 @@
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
 
-/* Copies the host's USB and PCI devices from the `former` definition into the `next` one. Returns a list of the other
- * added devices, which `next` lacks, or NULL; the caller frees it. */
-char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next);
+/* Copies the host's USB and PCI devices from the definition `xml`, which may be NULL, into the `next` one. Returns a
+ * sentence that names the other added devices, which `next` lacks, or NULL; the caller frees it. */
+char *rf_added_devices_keep(const struct rf_node_guest *guest, const char *xml, xmlDoc *next);
 
 /* The added and optional devices, also hot-plugged ones, as a set of descriptions. Empty for NULL. Free it. */
 json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain);

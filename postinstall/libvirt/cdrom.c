@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/disks.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/disks.h"
 
 #include <fcntl.h>
@@ -133,6 +134,21 @@ int rf_answers_insert(const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autofree char *path = rf_node_answers_path(guest->node, guest->asked->name);
     return rf_cdrom_change(guest->node->libvirt, guest->asked->name, RF_CDROM_ANSWERS, path, err);
+}
+
+int rf_answers_require_inserted(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    if (!has_answers(guest))
+        return 0;
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, NULL);
+    rf_autofree char *live = domain ? virDomainGetXMLDesc(domain, 0) : NULL;
+    rf_autofree char *path = rf_node_answers_path(guest->node, name);
+    if (!live || strstr(live, path) || rf_answers_pending(guest, NULL) <= 0)
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s was started without its answer CD; run 'virsh destroy %s', then 'richtfest apply --node'", name,
+                   name);
 }
 
 static bool has_started_loader(int console, off_t start)

@@ -29,6 +29,9 @@ int rf_answers_pending(const struct rf_node_guest *guest, rf_error **err);
 /* Inserts it into the domain, which has just been created paused. */
 int rf_answers_insert(const struct rf_node_guest *guest, rf_error **err);
 
+/* Fails if the running guest lacks its pending answer CD, as after a start with virsh or Cockpit. */
+int rf_answers_require_inserted(const struct rf_node_guest *guest, rf_error **err);
+
 /* Ejects and deletes it, if there is one. */
 int rf_answers_remove(const struct rf_node_guest *guest, rf_error **err);
 

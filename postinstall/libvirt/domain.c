@@ -266,8 +266,7 @@ static char *keep_added_devices(const struct rf_node_guest *guest, xmlDoc *docum
     rf_autodomain virDomainPtr domain = NULL;
     rf_autofree char *text =
         find(guest, &domain, NULL) > 0 ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
-    rf_autoxml xmlDoc *former = text ? rf_xml_parse("domain", text, NULL) : NULL;
-    return former ? rf_added_devices_keep(guest, former, document) : NULL;
+    return rf_added_devices_keep(guest, text, document);
 }
 
 static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
@@ -292,8 +291,7 @@ static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf
     if (!domain || virDomainSetAutostart(domain, rf_domain_autostart(guest)) < 0)
         return rf_libvirt_fail(err, "cannot define guest %s", guest->asked->name);
     if (removed)
-        rf_step_note(env, "the new definition of %s drops devices; if it needs them, add them again: %s",
-                     guest->asked->name, removed);
+        rf_step_note(env, "%s", removed);
     if (rf_snapshot_spent(guest, "define", err) < 0)
         return -1;
     if (rf_domain_restart_needed(domain))
@@ -321,6 +319,8 @@ static enum rf_probe start_probe(struct rf_step_env *env, const void *arg, rf_er
     (void)env;
     rf_autofree char *retired = rf_guest_state_path(arg, RF_RETIRED_FILE);
     int running = rf_domain_running(arg, err);
+    if (running > 0 && rf_answers_require_inserted(arg, err) < 0)
+        return RF_PROBE_ERROR;
     return running < 0 ? RF_PROBE_ERROR : running && !rf_exists(retired) ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 

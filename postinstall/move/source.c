@@ -235,6 +235,8 @@ int rf_source_arrive(struct rf_move *move, rf_error **err)
     json_t *firmware = move->ops->live ? read_firmware(move, err) : json_object();
     if (!firmware || rf_move_call(move, "move-arrive", firmware, RF_MOVE_CALL_SECONDS, &result, err) < 0)
         return -1;
+    if (rf_json_string(result, "dropped"))
+        rf_step_note(move->env, "%s", rf_json_string(result, "dropped"));
     if (json_object_get(result, "not_started"))
         json_object_set(move->journal, "not_started", json_object_get(result, "not_started"));
     return 0;

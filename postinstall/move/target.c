@@ -8,6 +8,7 @@
 #include "base/core/units.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/kept.h"
+#include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
@@ -185,14 +186,20 @@ int rf_target_check(struct rf_move *move, const json_t *args, json_t **ret_resul
     return 0;
 }
 
-/* A guest that was off boots with this node's CPU and machine type if its former ones are not available. */
-static void adapt_definition(const struct rf_move *move, json_t *journal)
+/* A guest that was off boots with this node's CPU and machine type if its former ones are not available. Returns as
+ * rf_added_devices_keep. */
+static char *adapt_definition(const struct rf_move *move, json_t *journal)
 {
-    if (move->ops->live || rf_platform_check(move->model->libvirt, json_object_get(journal, "platform"), NULL) == 0)
-        return;
-    rf_autoxml xmlDoc *document = rf_domain_xml(rf_node_guest_named(move->model, move->name), false);
+    const struct rf_node_guest *guest = rf_node_guest_named(move->model, move->name);
+    json_t *definition = json_object_get(journal, "definition");
+    if (!guest || move->ops->live ||
+        rf_platform_check(move->model->libvirt, json_object_get(journal, "platform"), NULL) == 0)
+        return NULL;
+    rf_autoxml xmlDoc *document = rf_domain_xml(guest, false);
+    char *dropped = rf_added_devices_keep(guest, rf_json_string(definition, "domain"), document);
     rf_autofree char *xml = rf_xml_text(document);
-    json_object_set_new(json_object_get(journal, "definition"), "domain", json_string(xml));
+    json_object_set_new(definition, "domain", json_string(xml));
+    return dropped;
 }
 
 static int install_firmware(const struct rf_move *move, const json_t *args, rf_error **err)
@@ -352,14 +359,14 @@ static int take_over(struct rf_move *move, json_t **ret_result, rf_error **err)
     if (require_pools(move, err) < 0 || (first && rf_move_note(move, "arrived", json_true(), err) < 0) ||
         rf_move_attach(move, RF_ATTACH_OWN, err) < 0)
         return -1;
-    if (rf_node_guest_named(move->model, move->name))
-        adapt_definition(move, adapted);
+    rf_autofree char *dropped = adapt_definition(move, adapted);
     if (rf_definition_write(move->model->libvirt, json_object_get(adapted, "definition"), err) < 0)
         return -1;
-    if (start(move, first, &error) < 0 && ret_result) {
-        rf_autofree char *why = rf_error_text(error);
-        *ret_result = json_pack("{s:s}", "not_started", why);
-    }
+    rf_autofree char *why = start(move, first, &error) < 0 ? rf_error_text(error) : NULL;
+    if (ret_result && (why || dropped))
+        *ret_result = json_pack("{s:s*,s:s*}", "not_started", why, "dropped", dropped);
+    else if (dropped)
+        rf_step_note(move->env, "%s", dropped);
     rf_pool_refresh(move->model);
     return 0;
 }

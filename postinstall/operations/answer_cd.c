@@ -14,11 +14,13 @@
 #include <errno.h>
 #include <fts.h>
 #include <libgen.h>
+#include <regex.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #define LABEL "ANSWERS"
 #define ANSWER_FILE "autounattend.xml"
+#define PLACEHOLDER_NAMES "(name|domain|ca|password|join_data)"
 #define DIRECTORY_MAX (64 * RF_MIB) /* the CD is in memory */
 
 enum { TEXT_MAX = 1 << 20, PASSWORD_LENGTH = 24 };
@@ -70,18 +72,36 @@ static const struct {
                     {"{{password}}", value_password},
                     {"{{join_data}}", value_join_data}};
 
+/* A mistyped one would become a known password. Scripts and GUIDs have braces too, so any other word needs all four. */
+static int check_placeholders(const char *path, const char *text, rf_error **err)
+{
+    static const char pattern[] = "[{][{][[:alnum:][:space:]_.-]+[}][}]|"
+                                  "[{][[:space:]]*[{][[:space:]]*" PLACEHOLDER_NAMES "\\b[}]*|"
+                                  "[{]*\\b" PLACEHOLDER_NAMES "[}][}]|"
+                                  ">[[:space:]]*[{][[:space:]]*" PLACEHOLDER_NAMES "[[:space:]]*[}]";
+    RF_CLEANUP(regfree) regex_t suspect = {0};
+    regmatch_t match;
+    if (regcomp(&suspect, pattern, REG_EXTENDED | REG_ICASE) != 0)
+        return rf_fail(err, RF_FAILED, "cannot check the placeholders in %s", path);
+    for (const char *at = text; regexec(&suspect, at, 1, &match, 0) == 0; at += match.rm_eo) {
+        const char *start = at + match.rm_so + (at[match.rm_so] == '>');
+        rf_autofree char *found = rf_format("%.*s", (int)(at + match.rm_eo - start), start);
+        const char before = start > text ? start[-1] : ' ';
+        bool known = *found != '{' ? before != '>' : found[1] != '{' && before == '$'; /* a script's variable */
+        for (size_t i = 0; i < RF_COUNT(placeholders); i++)
+            known |= strstr(found, placeholders[i].text) != NULL;
+        if (!known)
+            return rf_fail(err, RF_FAILED, "%s has the unknown placeholder %s", path, found);
+    }
+    return 0;
+}
+
 static int check_text(const char *path, const char *text, size_t size, rf_error **err)
 {
     if (strlen(text) != size)
         return rf_fail(err, RF_FAILED, "%s is not UTF-8 text; save the answer file as UTF-8", path);
-    for (const char *at = text; (at = strstr(at, "{{")); at++) {
-        const size_t length = strspn(at + 2, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_- \t");
-        bool known = !length || strncmp(at + 2 + length, "}}", 2) != 0;
-        for (size_t i = 0; i < RF_COUNT(placeholders); i++)
-            known |= strncmp(at, placeholders[i].text, strlen(placeholders[i].text)) == 0;
-        if (!known)
-            return rf_fail(err, RF_FAILED, "%s has the unknown placeholder %.*s", path, (int)length + 4, at);
-    }
+    if (check_placeholders(path, text, err) < 0)
+        return -1;
     rf_autoxml xmlDoc *document = rf_xml_parse(path, text, err);
     if (document && !xmlStrEqual(rf_xml_root(document)->name, (const xmlChar *)"unattend"))
         return rf_fail(err, RF_FAILED, "%s is no answer file for Windows; for other files, name their directory", path);

@@ -432,7 +432,9 @@ static int delete_undefined(const rf_node_model *model, const char *name, rf_err
     if (rf_domain_find(connection, name, &domain, err) < 0)
         return -1;
     rf_autofree char *disk = guest ? rf_guest_disk_path(guest) : NULL;
-    const bool known = rf_cluster_guest(model->cluster, name) || (disk && (rf_exists(disk) || rf_guest_settled(guest)));
+    rf_autofree char *half = guest ? rf_node_new_image_path(model, name, 0) : NULL;
+    const bool known = rf_cluster_guest(model->cluster, name) ||
+                       (disk && (rf_exists(disk) || rf_exists(half) || rf_guest_settled(guest)));
     if (domain || !known)
         return 1;
     if (remove_files(model, name, disk, err) < 0)
@@ -462,8 +464,12 @@ int rf_guest_delete(const rf_node_model *model, const char *name, rf_error **err
     if (disk && strcmp(disk, own) != 0)
         return rf_fail(err, RF_FAILED, "%s uses %s, which may be another guest's disk; nothing was removed", name,
                        disk);
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    rf_autofree char *added = guest ? rf_added_devices_list(guest) : NULL;
     if (remove_files(model, name, disk, err) < 0 || undefine(domain, err) < 0)
         return -1;
+    if (added)
+        fprintf(stderr, "richtfest: warning: a restore or import of %s will lack these devices: %s\n", name, added);
     rf_pool_refresh(model);
     return 0;
 }

@@ -43,7 +43,9 @@ int rf_trial_check(const struct rf_node_guest *guest, rf_error **err)
 static void attach_disks(const struct rf_node_guest *guest, const char *directory, xmlNode *devices)
 {
     xmlNode *disk = rf_xml_child(devices, "disk");
-    for (size_t i = 0; xmlStrEqual(disk->name, (const xmlChar *)"disk"); i++, disk = disk->next) {
+    for (size_t i = 0; disk; i++, disk = disk->next) {
+        if (!xmlStrEqual(disk->name, (const xmlChar *)"disk"))
+            continue;
         rf_autofree char *path = rf_guest_export_path(directory, guest->asked->name, i);
         rf_xml_remove(disk, RF_ARGV("source"));
         xmlSetProp(disk, (const xmlChar *)"type", (const xmlChar *)"file");

@@ -530,3 +530,15 @@ def test_a_member_of_the_last_release_exchanges_the_guests_that_it_knows(pair, p
     finally:
         run_program(old, program)
         pair.delete("other")
+
+
+@pytest.mark.long
+def test_a_guest_that_gets_another_cpu_names_the_devices_that_it_loses(pair):
+    source, target = pair.ends("box")
+    source.virsh("destroy", "box")
+    cpu = "<cpu mode='custom'><model>Icelake-Server</model><vendor>Intel</vendor></cpu>"
+    xml = re.sub(r"<cpu[^>]*/>|<cpu.*?</cpu>", cpu, source.virsh("dumpxml", "box"), flags=re.S)
+    nic = "<interface type='user'><mac address='52:54:00:00:00:77'/></interface></devices>"
+    source.virsh("define", "/dev/stdin", input=xml.replace("</devices>", nic))
+    assert "the NIC 52:54:00:00:00:77" in source.richtfest("guest", "move", "box", target.name).stdout
+    assert "Icelake" not in target.virsh("dumpxml", "box")

@@ -74,13 +74,18 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     node.path("/root/own.iso").write_bytes(subprocess.check_output(
         [host.need("xorriso", "xorriso"), "-as", "mkisofs", "-quiet", "-b", "boot", "-no-emul-boot", tmp_path]))
     insert = ("guest", "cdrom", "box", "/root/own.iso", "--answers", "/root/a.xml", "--drivers", "/root/own.iso")
-    for text, error in (("{{pasword}}", "unknown placeholder"), ("{{ Password }}", "unknown placeholder"),
-                        ("{{join_data}}", "has no `directory`")):
+    typos = "{{pasword}}", "{{ Password }}", "{{password}", "{password}}", "{password}", "password}}", "{{join.data}}"
+    script = "{if (1) {$_.Name}} {${name}} {echo {{name}}} {{join_data}}"
+    for text, error in (*((typo, "unknown placeholder") for typo in typos), (script, "has no `directory`")):
         node.path("/root/a.xml").write_text(f"<unattend>{text}</unattend>")
         assert error in node.run("richtfest", *insert, check=False).stdout and not node.path(ANSWERS).exists()
     node.path("/root/a.xml").write_text("<unattend>{{name}} {{password}}</unattend>")
     password = re.search(r"only now: (\S+)", richtfest(node, *insert))[1]
     assert apply_and_boot(node) == "booted from CD\n"
+    node.virsh("destroy box; start box")
+    assert "started without its answer CD" in node.run("richtfest", "apply", "--node", check=False).stdout
+    node.virsh("destroy", "box")
+    richtfest(node, "apply", "--node")
     assert re.search(rf"sdc +{ANSWERS}\n.*sds +\S+drivers.iso", node.virsh("domblklist", "box"), re.S)
     content = subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "autounattend.xml"], text=True)
     assert content == f"<unattend>box {password}</unattend>"
@@ -138,7 +143,11 @@ def test_a_clone_has_the_data_and_an_identity_of_its_own(node):
     lineages = [json.loads(node.path(f"{STATE}/guests/{name}/lineage.json").read_text()) for name in ("box", "twin")]
     assert lineages[0]["id"] != lineages[1]["id"] and not node.path(f"{POOL}/clone.partial").exists()
     node.virsh("destroy", "twin")
+    node.virsh("attach-device", "--config", "twin", "/dev/stdin", input=BY_HAND["nic"])
+    assert "will lack these devices: the NIC" in richtfest(node, "guest", "delete", "twin", "--with-its-disk")
+    (partial := node.path(f"{POOL}/.twin.qcow2.new")).touch()
     richtfest(node, "guest", "delete", "twin", "--with-its-disk")
+    assert not partial.exists()
 
 
 def test_a_trial_is_isolated_and_leaves_nothing(node):
@@ -156,7 +165,7 @@ def test_a_trial_is_isolated_and_leaves_nothing(node):
     assert apply_and_boot(node) == BOTH and node.virsh("domstate", "box.trial") == "running"
     node.configure("guests: []\n")
     assert "guest delete box.trial" in node.run("richtfest", "status", check=False).stdout
-    assert "box.trial" in richtfest(node, "guest", "list")
+    assert re.search("box.trial +temporary copy$", richtfest(node, "guest", "list"), re.M)
     configure(node)
     richtfest(node, "guest", "delete", "box.trial", "--with-its-disk")
     assert node.virsh("list", "--all", "--name") == "box" and sorted(os.listdir(node.path(POOL))) == before

@@ -5,6 +5,7 @@ import hashlib
 import os
 
 import pytest
+from test_platforms import BY_HAND
 
 from conftest import LOGS
 from richtfest_lab.nodes.backup_node import HALT
@@ -40,7 +41,7 @@ def begin_provisioning(node, settings):
 
 def finish_provisioning(node):
     os.utime(node.path(SEED), (0, 0))  # the node would wait minutes for the guest to read it
-    node.run("richtfest", "apply", "--node")
+    return node.run("richtfest", "apply", "--node").stdout
 
 
 def assert_runs_on_deleted_drives(node):
@@ -102,3 +103,13 @@ def test_a_new_guest_does_not_boot_with_an_empty_seed(node):
     node.virsh("destroy", "web")
     node.path(SEED).unlink()
     assert "Cannot access storage file" in node.virsh("start", "web", check=False)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("drivers", ["virtio", "plain"])
+def test_devices_that_were_added_during_provisioning_are_kept_or_named(node, drivers):
+    begin_provisioning(node, f"drivers: {drivers}")
+    for device in BY_HAND.values():
+        node.virsh("attach-device", "--config", "web", "/dev/stdin", input=device)
+    assert "add them again: the NIC 52:54:00:00:00:77\n" in finish_provisioning(node)
+    assert "0x5678" in node.virsh("dumpxml", "--inactive", "web")

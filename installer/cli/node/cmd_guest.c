@@ -11,6 +11,7 @@
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/overlay.h"
+#include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_file.h"
@@ -65,8 +66,10 @@ static int list_guests(bool json, rf_error **err)
             printf("%-15s %-18s on node %s\n", guest->asked->name, guest->recipe->name, guest->host);
     }
     rf_autojson json_t *trials = rf_test_network_list(RF_TRIAL_SUFFIX);
-    for (size_t i = 0; i < json_array_size(trials); i++)
-        printf("%-15s temporary copy\n", json_string_value(json_array_get(trials, i)));
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        const char *name = json_string_value(json_array_get(trials, i));
+        printf("%-15s temporary copy%s\n", name, rf_domain_process(name) ? "" : "; it is off, and can only be deleted");
+    }
     return 0;
 }
 
