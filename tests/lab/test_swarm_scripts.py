@@ -135,6 +135,8 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
     ("services:\n", "networks: {default: {internal: true}}\nservices:\n", "options of the network default"),
     ("services:\n", "services:\n  b: {image: b, secrets: [nope]}\n", "`secrets` does not define nope"),
     ("services:\n", "services:\n  b: {image: b, ports: ['8080:1']}\n", "port 8080, as does another"),
+    ("services:\n", "networks: {n: {external: true}}\nservices:\n  b: {image: b, networks: [n]}\n", "n as external"),
+    ("services:\n", "secrets: {s: {external: true}}\nservices:\n  b: {image: b, secrets: [s]}\n", "s as external"),
     ("8080:", "8081:", "no service publishes TCP port 8080"),
 ])
 def test_a_wrong_file_changes_nothing(swarm, old, new, reason):
@@ -217,7 +219,8 @@ def test_a_global_job_must_succeed_on_every_guest(swarm):
     assert "each has 1 of 2 replicas" in swarm[0].probe("services")
 
 
-@pytest.mark.parametrize(("line", "reason"), [("export K=abc", "line 2 of"), ("HOME=/srv", "Docker itself reads")])
+@pytest.mark.parametrize(("line", "reason"), [("export K=abc", "line 2 of"), ("HOME=/srv", "Docker itself reads"),
+                                              ("APP_PASSWORD=mine12345", "define APP_PASSWORD")])
 def test_an_unusable_given_secret_is_refused(swarm, line, reason):
     (given := swarm[0].path("/etc/richtfest/swarm/secrets.env")).write_text(f"# keys\n{line}\n")
     done = deploy(swarm[0], "v3")

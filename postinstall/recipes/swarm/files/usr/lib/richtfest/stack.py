@@ -65,11 +65,13 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
 
 def check_changes(config: Json, members: list[str], present: dict[str, Json], secrets: set[str]) -> None:
     networks = {network["Name"] for network in swarm.api("GET", "/networks")}
+    existing = {kind: {entry["Spec"]["Name"] for entry in swarm.api("GET", f"/{kind}")} for kind in IMMUTABLE}
     ids = {node["ID"]: node["Description"].get("Hostname", "") for node in swarm.api("GET", "/nodes")}
     known = json.loads(guest.get(VOLUMES) or "{}")
     if mistakes := [*stack_rules.placement_mistakes(config, members, ids, known.setdefault("places", {})),
                     *stack_rules.misplaced_readers(config, members, ids, known["places"]),
                     *stack_rules.late_failures(config, secrets),
+                    *stack_rules.missing_externals(config, existing | {"networks": networks}, secrets),
                     *stack_rules.changed_networks(config, networks, known.setdefault("networks", {})),
                     *stack_rules.changed_volumes(config, known.setdefault("options", {})),
                     *stack_rules.changed_modes(config, present)]:
@@ -197,6 +199,8 @@ def remove_unused(added: Json) -> None:
 def deploy(settings: Json, members: list[str], once_checked: Callable[[], None]) -> None:
     """Waits for the rolling updates, but not for new services, which may need a worker that has not joined yet."""
     passwords = {name: value for name, value in swarm.passwords().items() if name in settings.get("passwords", [])}
+    if twice := swarm.given_secrets().keys() & (passwords.keys() | settings.get("variables", {}).keys()):
+        raise swarm.Unusable(f"both the profile and {swarm.GIVEN} define {min(twice)}; remove one")
     passwords = swarm.given_secrets() | passwords
     variables = settings.get("variables", {}) | passwords
     try:

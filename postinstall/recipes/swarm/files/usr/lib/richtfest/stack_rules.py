@@ -162,6 +162,17 @@ def late_failures(config: Json, secrets: set[str]) -> Iterator[str]:
                 yield f"service {name} publishes port {port['published']}, as does another"
 
 
+def missing_externals(config: Json, existing: dict[str, set[str]], secrets: set[str]) -> Iterator[str]:
+    """Docker finds these late too. `existing` has the names of its networks, configs and secrets."""
+    for kind, names in existing.items():
+        used = used_networks(config) if kind == "networks" else {
+            entry.get("source") for service in config["services"].values() for entry in service.get(kind, [])}
+        for key, entry in config.get(kind, {}).items():
+            needed = key in used and not (kind == "secrets" and key in secrets)
+            if needed and (entry or {}).get("external") and entry.get("name", key) not in names:
+                yield f"`{kind}` has {key} as external, but it does not exist; create it in the manager"
+
+
 def changed_networks(config: Json, existing: set[str], known: Json) -> Iterator[str]:
     """Docker ignores the options of a network that exists. Records those of new networks in `known`."""
     for key in sorted(used_networks(config)):
