@@ -155,10 +155,11 @@ static json_t *lan_address(const struct rf_node_guest *guest)
     return guest->bridge ? json_string(address ?: "DHCP") : json_null();
 }
 
-/* Windows has no recipe that names the port. */
+/* The recipes for foreign systems open the port whether or not anything listens on it. */
 static bool offers_rdp(const struct rf_node_guest *guest)
 {
-    bool open = !guest->asked->lan.router && rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT);
+    bool open = rf_guest_foreign(guest) ? rf_json_integer(guest->settings, "port", 0) == RDP_PORT
+                                        : rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT);
     for (size_t i = 0; i < guest->asked->open.count; i++)
         open |= strcmp(guest->asked->open.items[i], "tcp/3389") == 0;
     return open;

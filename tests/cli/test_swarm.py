@@ -136,3 +136,10 @@ def test_the_document_knows_the_new_kinds():
     for text in ("app1 manages a Docker Swarm with the workers app2", "Remote desktop (RDP): win1",
                  "win1 has its own operating system", "shows only <code>libreoffice</code>"):
         assert text in done.stdout, done.stderr
+
+
+@pytest.mark.parametrize("port", [22, 3389])
+def test_the_document_offers_remote_desktop_only_where_it_runs(port):
+    guest = {"name": "old", "recipe": "custom", "settings": {"port": port}}
+    done = run("handover", "-", "--language", "en", stdin=profile(guest))
+    assert done.returncode == 0 and ("Remote desktop (RDP): old" in done.stdout) == (port == 3389)
