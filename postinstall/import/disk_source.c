@@ -132,7 +132,7 @@ static int check_raw(const struct sectors *sectors, bool boot, rf_error **err)
     if (boot && !has_boot_signature(sectors))
         return rf_fail(err, RF_FAILED,
                        "neither a VMDK, VHDX, VHD, VDI or qcow2 image nor a bootable raw disk: the first sector has no "
-                       "boot signature; name the boot disk first");
+                       "boot signature; name the boot disk first; if this is a vzdump backup, it is damaged");
     if (partitioned_sectors(sectors) > sectors->length / SECTOR)
         return truncated("its partition table describes a larger disk", err);
     return 0;

@@ -87,6 +87,8 @@ static char *other_device(const xmlNode *device)
         return NULL;
     for (const xmlNode *earlier = device; earlier; earlier = earlier->prev)
         number += xmlStrEqual(earlier->name, device->name) && !is_implied(earlier);
+    if (number == 1 && is(device, "serial") && !has_attribute(device, "type", "pty"))
+        return rf_strdup("the redirection of COM1");
     for (size_t i = 0; number == 1 && i < RF_COUNT(standard); i++)
         if (is(device, standard[i]))
             return NULL;

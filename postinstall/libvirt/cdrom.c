@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/disks.h"
 
 #include <fcntl.h>
@@ -111,7 +112,9 @@ int rf_answers_pending(const struct rf_node_guest *guest, rf_error **err)
 {
     if (!has_answers(guest))
         return 0;
-    return rf_disks_blank(guest) && rf_guest_refuse_added_disks(guest, NULL) == 0 ? 1 : rf_answers_remove(guest, err);
+    const bool blank = rf_disks_blank(guest) && rf_guest_refuse_added_disks(guest, NULL) == 0 &&
+                       rf_overlay_refuse(guest->node, guest->asked->name, NULL) == 0;
+    return blank ? 1 : rf_answers_remove(guest, err);
 }
 
 void rf_answers_expire(const rf_node_model *model)

@@ -18,6 +18,7 @@
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/firmware.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
@@ -64,6 +65,10 @@ virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_er
         return RF_STEAL(domain);
     if (!domain && rf_placement_refuse(model, name, ~RF_PLACEMENT(RF_GUEST_HERE), err) < 0)
         return NULL;
+    if (!domain && rf_node_guest_named(model, name)) {
+        rf_fail(err, RF_FAILED, "there is no guest '%s' in libvirt; 'richtfest apply --node' defines it", name);
+        return NULL;
+    }
     rf_fail(err, RF_FAILED,
             domain && strstr(name, RF_TRIAL_SUFFIX)
                 ? "%s is a trial copy, which has no snapshots; use virsh or Cockpit for its console"
@@ -421,6 +426,19 @@ static int remove_files(const rf_node_model *model, const char *name, const char
                : rf_handed_over_remove(model->root, name, err);
 }
 
+/* An import or restore writes it before there is a definition, with which libvirt would delete it. */
+static int remove_firmware(const struct rf_node_guest *guest, rf_error **err)
+{
+    static const char *const suffixes[] = {"qcow2", "fd"};
+    for (size_t i = 0; i < RF_COUNT(suffixes); i++) {
+        rf_autofirmware struct rf_firmware place =
+            rf_firmware_named(guest->node->root, guest->asked->name, guest->uuid, suffixes[i]);
+        if (rf_firmware_remove(&place, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
 /* One whose seeding has not come as far as its definition, or whose disk and definition are lost: 1 where there is none. */
 static int delete_undefined(const rf_node_model *model, const char *name, rf_error **err)
 {
@@ -437,7 +455,7 @@ static int delete_undefined(const rf_node_model *model, const char *name, rf_err
                        (disk && (rf_exists(disk) || rf_exists(half) || rf_guest_settled(guest)));
     if (domain || !known)
         return 1;
-    if (remove_files(model, name, disk, err) < 0)
+    if ((guest && remove_firmware(guest, err) < 0) || remove_files(model, name, disk, err) < 0)
         return -1;
     rf_pool_refresh(model);
     return 0;

@@ -6,6 +6,7 @@
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
@@ -50,7 +51,8 @@ static int check_extras(const struct rf_node_guest *guest, const struct rf_insta
     if (!media->answers && !media->drivers)
         return 0;
     if (rf_location_require(guest->node->root, name, err) < 0 ||
-        (media->answers && rf_guest_refuse_added_disks(guest, err) < 0))
+        (media->answers &&
+         (rf_guest_refuse_added_disks(guest, err) < 0 || rf_overlay_refuse(guest->node, name, err) < 0)))
         return -1;
     if (media->answers && !rf_disks_blank(guest))
         return rf_fail(

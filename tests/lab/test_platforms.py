@@ -51,6 +51,10 @@ def test_a_backup_from_proxmoxs_writer_has_its_checksums(node):
         node.run("qemu-img", "check", disk)
         node.run("qemu-img", "convert", "-O", "raw", disk, "/tmp/raw")
         assert hashlib.sha256(node.path("/tmp/raw").read_bytes()).hexdigest() == checksums[stream]
+    refused(node, "'richtfest apply --node' defines it", "guest", "clone", "box", "--trial")
+    assert (variables := node.path("/var/lib/libvirt/qemu/nvram/box_VARS.qcow2")).exists()
+    richtfest(node, "guest", "delete", "box", "--with-its-disk")
+    assert not variables.exists()
 
 
 def test_a_shuffled_backup_boots_on_virtio_scsi_and_a_truncated_one_leaves_nothing(node):
@@ -125,6 +129,16 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     richtfest(node, "watch-guests")
     assert not stray.exists()
     assert subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "conf/config.xml"]) == b"router\n"
+    richtfest(node, "apply", "--node")
+    node.virsh("destroy", "box")
+    cd, definition = node.path(ANSWERS).read_bytes(), node.virsh("dumpxml", "box")
+    node.run("qemu-img", "create", "-qf", "qcow2", "-F", "qcow2", "-b", DISKS[0], "/srv/overlay")
+    node.virsh("define", "/dev/stdin", input=definition.replace(DISKS[0], "/srv/overlay"))
+    assert "instead of its image" in node.run(*relative, check=False).stdout
+    node.run("richtfest", "watch-guests", check=False)
+    assert not node.path(ANSWERS).exists()
+    node.virsh("define", "/dev/stdin", input=definition)
+    node.path(ANSWERS).write_bytes(cd)
     node.run("qemu-io", "-c", "write 1M 4k", DISKS[0])
     richtfest(node, "apply", "--node")
     assert ANSWERS not in node.virsh("domblklist", "box") and not node.path(ANSWERS).exists()
@@ -181,11 +195,12 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     more = ("<serial type='pty'/><tpm><backend type='emulator'/></tpm><video><model type='virtio'/></video>"
             "<watchdog model='i6300esb'/><controller type='usb' index='1'/></devices>")
     xml = re.sub("<boot .*", "", node.virsh("dumpxml", "box")).replace("</hostdev>", "<boot order='1'/></hostdev>")
+    xml = xml.replace("type='pty'", "type='null'")
     node.virsh("define", "/dev/stdin", input=xml.replace("</devices>", more))
     node.run("qemu-img", "create", "-qf", "qcow2", "/srv/third", "1M")
     node.virsh("attach-disk", "--config", "box", "/srv/third", "vdx", "--subdriver=qcow2", "--serial=disk3")
-    dropped = ("the disk vdx (/srv/third), the <controller> device, the NIC 52:54:00:00:00:77, <serial> device 2, "
-               "the <tpm> device, <video> device 2, the <watchdog> device\n")
+    dropped = ("the disk vdx (/srv/third), the <controller> device, the NIC 52:54:00:00:00:77, the redirection of COM1, "
+               "<serial> device 2, the <tpm> device, <video> device 2, the <watchdog> device\n")
     configure(node, drivers="virtio")
     assert f"lacks: {dropped}" in richtfest(node, "plan", f"{STATE}/profile.yaml")
     output = node.run("richtfest", "apply", "--node", check=False).stdout

@@ -182,7 +182,7 @@ static void one_that_was_never_defined_is_deleted_too(void **state)
     assert_false(rf_exists(disk));
     assert_false(rf_exists(secrets));
     assert_int_equal(rf_guest_delete(fixture.model, "dc1", &error), -1);
-    assert_error(error, "there is no guest 'dc1'; 'richtfest guest list' lists the guests");
+    assert_error(error, "there is no guest 'dc1' in libvirt; 'richtfest apply --node' defines it");
     fixture_close(&fixture);
 }
 
