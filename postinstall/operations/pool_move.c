@@ -259,7 +259,12 @@ static int switch_over(struct job *job, rf_error **err)
         return -1;
     if (!job->live)
         return 0;
-    json_object_set_new(job->journal, "pausing", json_true());
+    struct rf_domain_status status;
+    if (rf_domain_status(mirror.libvirt, job->name, &status, err) < 0)
+        return -1;
+    /* An admin's pause lasts, but one for a full pool ends with the move. */
+    json_object_set_new(job->journal, "pausing",
+                        json_boolean(status.running || rf_domain_paused_by_disk(mirror.libvirt, job->name)));
     return save_journal(job, err) < 0 ? -1 : rf_mirror_pivot(&mirror, err);
 }
 

@@ -37,6 +37,7 @@
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/secret.h"
 #include "postinstall/sharing/follow.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <string.h>
@@ -274,6 +275,10 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     rf_rollback_pause_end(model, name, false);
     if (record && rf_operation_save(model, name, NULL, err) < 0)
         return -1;
+    for (size_t i = 0; i < json_array_size(disks); i++) { /* the snapshot's disk may be larger than its volume */
+        rf_autofree char *image = rf_node_image_path(model, name, i);
+        rf_image_prepare_growth(image, 0, NULL);
+    }
     tell_newer_disks(domain, json_array_size(disks), &words);
     tell_lost_devices(guest, domain, added, &words);
     bring_up_to_date(guest, domain, chosen, patience, &words);

@@ -229,6 +229,22 @@ static char *disks_in_unrecorded_pool(const struct rf_node_guest *guest)
     return NULL;
 }
 
+/* A reinstallation loses the record of a move. Disks in the profile's pool are put aside, but these would be orphans. */
+static char *disks_in_other_pool(const struct rf_node_guest *guest, const struct rf_supersession *supersession)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *own = rf_node_image_path(guest->node, name, 0), *file = rf_format("%s.qcow2", name);
+    rf_autojson json_t *found =
+        supersession->file || rf_image_reachable(own) ? NULL : rf_pool_files(guest->node->root, file);
+    for (size_t i = 0; i < json_array_size(found); i++) {
+        const char *path = json_string_value(json_array_get(found, i));
+        rf_autofree char *pool = rf_pool_of_path(path);
+        if (strcmp(pool, rf_profile_disk_pool(guest->asked, 0)) != 0 && strcmp(path, own) != 0)
+            return rf_format("%s may be a newer disk of %s, which 'richtfest guest import' reads", path, name);
+    }
+    return NULL;
+}
+
 /* The disks of a lost node's guest in a shared pool, before this node has taken them over. */
 static char *disks_in_shared_pool(const struct rf_node_guest *guest)
 {
@@ -255,7 +271,9 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
         return -1;
     rf_autofree char *loss = unfinished_live_restore(guest) ?: disks_in_shared_pool(guest);
     if (!loss)
-        loss = disks_in_unrecorded_pool(guest) ?: newer_copy(env->runner, guest, supersession);
+        loss = disks_in_unrecorded_pool(guest) ?: disks_in_other_pool(guest, supersession);
+    if (!loss)
+        loss = newer_copy(env->runner, guest, supersession);
     if (!loss && guest->node->cluster && !rf_guest_has_disks_of(env->runner, guest, supersession->lineage))
         loss = rf_kept_disks_newer(env->runner, guest, supersession);
     if (!loss)

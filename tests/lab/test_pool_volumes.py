@@ -111,3 +111,11 @@ def test_a_removed_data_disk_that_is_kept_as_advised_is_not_pruned(pooled):
     richtfest(node, "apply --node")
     richtfest(node, "pool prune bulk --yes")
     pooled.check()
+
+
+def test_a_rollback_to_a_larger_disk_grows_its_volume(pooled):
+    for line in ("snapshot box small", "resize box 100GiB", "snapshot box big", "rollback box small",
+                 "move box --pool main", "move box --pool bulk", "rollback box big"):
+        richtfest(pooled.host, f"guest {line}")
+    assert int(pooled.host.run("blockdev", "--getsize64", f"{BULK}/box.qcow2").stdout) >= 100 << 30
+    richtfest(pooled.host, "guest rollback box small")

@@ -277,3 +277,24 @@ def test_images_without_a_record_are_kept_and_can_be_imported_or_restored(model)
         model.replaced(newest)
         model.define()
         assert model.paths == IN_BULK
+
+
+@pytest.mark.long
+def test_no_restore_passes_over_disks_whose_location_record_is_lost(model):
+    richtfest(model.host, "guest move box --pool bulk")
+    do(model, "backup")
+    away = (record := model.host.path(f"{STATE}/locations/box.json")).rename(record.with_name("away"))
+    assert f"{IN_BULK[0]} may be a newer disk" in refused(model.host, "richtfest backup restore box")
+    away.rename(record)
+    richtfest(model.host, "apply --node")
+
+
+@pytest.mark.long
+def test_a_pause_during_a_move_lasts(model):
+    do(model, "start", "write")
+    job, pid = held(model, "move", "richtfest guest move box --pool bulk --bandwidth 10MB",
+                    model.host.path(f"{STATE}/locations/box.move"))
+    model.host.virsh("suspend", "box")
+    model.host.run("kill", "-CONT", pid)
+    assert job.finish() == 0 and state(model.host) == "paused"
+    model.host.virsh("resume", "box")
