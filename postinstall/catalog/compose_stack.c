@@ -112,7 +112,7 @@ static json_t *service_mistake(struct stack *stack, const char *name, const yaml
     for (long i = 0; (mount = item(stack, mounts, i)); i++) {
         rf_autofree char *volume = pinned ? NULL : local_volume(stack, mount);
         if (is_anonymous(stack, mount))
-            return json_sprintf("service %s would lose an unnamed volume at each update; name it, or use a tmpfs",
+            return json_sprintf("service %s would lose an unnamed volume at each update; name it, or use `type: tmpfs`",
                                 name);
         if (volume)
             return json_sprintf("service %s would find the volume %s empty on another guest; add `deploy: {placement: "

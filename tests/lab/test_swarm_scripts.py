@@ -135,8 +135,11 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
     ("services:\n", "networks: {default: {internal: true}}\nservices:\n", "options of the network default"),
     ("services:\n", "services:\n  b: {image: b, secrets: [nope]}\n", "`secrets` does not define nope"),
     ("services:\n", "services:\n  b: {image: b, ports: ['8080:1']}\n", "port 8080, as does another"),
-    ("services:\n", "networks: {n: {external: true}}\nservices:\n  b: {image: b, networks: [n]}\n", "n as external"),
+    ("services:\n", "networks: {x: {external: true}}\nservices:\n  b: {image: b, networks: [x]}\n", "x as external"),
     ("services:\n", "secrets: {s: {external: true}}\nservices:\n  b: {image: b, secrets: [s]}\n", "s as external"),
+    ("init: true", "tmpfs: [/cache]", "which Swarm ignores"),
+    ("services:\n", "services:\n  b: {image: b, deploy: {restart_policy: {condition: always}}}\n", "use one of"),
+    ("services:\n", "secrets: {APP_PASSWORD: {file: ./page.txt}}\nservices:\n", "both a file and a password"),
     ("8080:", "8081:", "no service publishes TCP port 8080"),
 ])
 def test_a_wrong_file_changes_nothing(swarm, old, new, reason):

@@ -10,6 +10,10 @@ from swarm import STACK, Json
 
 PINS = re.compile(r"node\.hostname==|node\.id==|node\.role==manager$", re.IGNORECASE)  # a label may match several
 NOT_ON_DISK = ("nfs", "nfs4", "cifs", "smb3", "ceph", "tmpfs")  # as in postinstall/catalog/compose_stack.c
+# Docker checks these only after it has removed services.
+CHOICES = {("restart_policy", "condition"): ("none", "on-failure", "any"),
+           ("update_config", "failure_action"): ("continue", "pause", "rollback"),
+           ("rollback_config", "failure_action"): ("continue", "pause", "rollback")}
 WITHOUT_DEFAULT = re.compile(r"\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}")
 
 
@@ -55,11 +59,16 @@ def starts_first(service: Json) -> bool:
 def service_mistakes(config: Json, service: Json, project: str) -> Iterator[str]:
     if service.get("build"):
         yield "has `build`, which Swarm ignores; push the image to a registry"
+    if service.get("tmpfs"):
+        yield "has `tmpfs`, which Swarm ignores; use `type: tmpfs` in `volumes`"
+    for (section, key), allowed in CHOICES.items():
+        if (value := service.get("deploy", {}).get(section, {}).get(key)) and value not in allowed:
+            yield f"has `{key}: {value}` in `{section}`; use one of {', '.join(allowed)}"
     for mount in service.get("volumes", []):
         if mount["type"] == "bind" and f"{mount['source']}/".startswith(project + "/"):
             yield f"mounts a relative path at {mount['target']}; use `configs` for files, and a volume for data"
         elif mount["type"] == "volume" and not mount.get("source"):
-            yield f"would lose {mount['target']} at each update; name that volume, or make it a tmpfs"
+            yield f"would lose {mount['target']} at each update; name that volume, or give it `type: tmpfs`"
         elif stays_in_guest(config, mount) and not is_pinned(service):
             yield (f"would find {mount['source']} empty on another guest; "
                    "add `deploy: {placement: {constraints: [node.hostname == GUEST]}}`")
@@ -149,6 +158,9 @@ def late_failures(config: Json, secrets: set[str]) -> Iterator[str]:
     """Docker finds these only after it has removed services. `secrets` are defined outside the file."""
     for key in sorted(used_networks(config) - {"default", *config.get("networks", {})}):
         yield f"`networks` does not define {key}"
+    for key in sorted(secrets):
+        if (config.get("secrets", {}).get(key) or {}).get("file"):
+            yield f"the secret {key} is both a file and a password; rename one"
     publishers: dict[tuple[int, str], str] = {}
     for name, service in config["services"].items():
         for kind in ("configs", "secrets", "volumes"):
