@@ -26,7 +26,7 @@ static const struct {
     const char *prefix, *why;
 } reasons[] = {
     {"efidisk", "UEFI variables, including boot entries and enrolled keys"},
-    {"tpmstate", "the TPM's state; turn off BitLocker first, or keep its recovery key"},
+    {"tpmstate", "the TPM's state; turn off BitLocker first, or keep its recovery key; `tpm` also enables Secure Boot"},
     {"hostpci", "a PCI device of the host"},
     {"usb", "a USB device of the host"},
     {"net", "a further NIC; `bridge` gives the guest a second one"},

@@ -27,6 +27,12 @@ static bool is(const xmlNode *device, const char *kind)
     return xmlStrEqual(device->name, (const xmlChar *)kind);
 }
 
+static bool has_attribute(const xmlNode *device, const char *name, const char *value)
+{
+    rf_autofree char *found = rf_xml_attribute(device, name);
+    return strcmp(found ?: "", value) == 0;
+}
+
 static bool is_data_disk(const char *serial)
 {
     const char *number = starts_with(serial, "disk") ? serial + strlen("disk") : "";
@@ -44,7 +50,7 @@ static char *added_disk(const char *name, const xmlNode *disk)
     rf_autofree char *hidden = rf_format("/.%s.", name);
     rf_autofree char *image = rf_format("/%s.", name);
     const bool own_path = strstr(path ?: image, image) || starts_with(path, "/dev/drbd");
-    if (!source)
+    if (!source || (!path && has_attribute(disk, "type", "file"))) /* an ejected CD leaves an empty source */
         return strstr("sdb sdc sds", target ?: "") ? NULL : rf_format("the empty drive %s", target);
     if (strstr(path ?: "", hidden) || (own_path && strstr(path ?: "", "/richtfest-seeds/")) ||
         (serial && (strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0)) ||
@@ -59,12 +65,6 @@ static char *added_nic(const xmlNode *nic)
     rf_autofree char *mac = rf_xml_attribute(rf_xml_child(nic, "mac"), "address");
     return starts_with(port, RF_PORT_PREFIX) || starts_with(port, RF_LAN_PORT_PREFIX) ? NULL
                                                                                       : rf_format("the NIC %s", mac);
-}
-
-static bool has_attribute(const xmlNode *device, const char *name, const char *value)
-{
-    rf_autofree char *found = rf_xml_attribute(device, name);
-    return strcmp(found ?: "", value) == 0;
 }
 
 static bool is_implied(const xmlNode *device)

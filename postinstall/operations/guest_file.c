@@ -71,7 +71,7 @@ virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_er
     }
     rf_fail(err, RF_FAILED,
             domain && strstr(name, RF_TRIAL_SUFFIX)
-                ? "%s is a trial copy, which has no snapshots; use virsh or Cockpit for its console"
+                ? "%s is a trial copy, which Richtfest can only delete; use virsh or Cockpit for its console"
             : domain ? "%s was not created by Richtfest; manage it with virsh or Cockpit"
                      : "there is no guest '%s'; 'richtfest guest list' lists the guests",
             name);
@@ -439,6 +439,18 @@ static int remove_firmware(const struct rf_node_guest *guest, rf_error **err)
     return 0;
 }
 
+/* Also those that an interrupted import has left. */
+static bool has_files(const struct rf_node_guest *guest)
+{
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *disk = rf_guest_disk_at(guest, i),
+                         *half = rf_node_new_image_path(guest->node, guest->asked->name, i);
+        if (rf_exists(disk) || rf_exists(half))
+            return true;
+    }
+    return false;
+}
+
 /* One whose seeding has not come as far as its definition, or whose disk and definition are lost: 1 where there is none. */
 static int delete_undefined(const rf_node_model *model, const char *name, rf_error **err)
 {
@@ -450,9 +462,8 @@ static int delete_undefined(const rf_node_model *model, const char *name, rf_err
     if (rf_domain_find(connection, name, &domain, err) < 0)
         return -1;
     rf_autofree char *disk = guest ? rf_guest_disk_path(guest) : NULL;
-    rf_autofree char *half = guest ? rf_node_new_image_path(model, name, 0) : NULL;
-    const bool known = rf_cluster_guest(model->cluster, name) ||
-                       (disk && (rf_exists(disk) || rf_exists(half) || rf_guest_settled(guest)));
+    const bool known =
+        rf_cluster_guest(model->cluster, name) || (guest && (has_files(guest) || rf_guest_settled(guest)));
     if (domain || !known)
         return 1;
     if ((guest && remove_firmware(guest, err) < 0) || remove_files(model, name, disk, err) < 0)

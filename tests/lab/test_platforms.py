@@ -103,7 +103,7 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     richtfest(node, "watch-guests")
     assert not node.path(ANSWERS).exists()
     node.path(ANSWERS).write_bytes(cd)
-    richtfest(node, "guest", "rollback", "box", "written")
+    assert "add them again" not in richtfest(node, "guest", "rollback", "box", "written")
     assert ANSWERS not in node.virsh("domblklist", "box") and not node.path(ANSWERS).exists()
     assert node.run("grep", "-rqF", password, STATE, "/var/log", "/etc/libvirt", check=False).returncode == 1
     node.virsh("destroy", "box")
@@ -159,7 +159,8 @@ def test_a_clone_has_the_data_and_an_identity_of_its_own(node):
     node.virsh("destroy", "twin")
     node.virsh("attach-device", "--config", "twin", "/dev/stdin", input=BY_HAND["nic"])
     assert "will lack these devices: the NIC" in richtfest(node, "guest", "delete", "twin", "--with-its-disk")
-    (partial := node.path(f"{POOL}/.twin.qcow2.new")).touch()
+    (partial := node.path(f"{POOL}/twin.disk2.qcow2")).touch()
+    refused(node, "or delete it first", "guest", "clone", "box", "twin")
     richtfest(node, "guest", "delete", "twin", "--with-its-disk")
     assert not partial.exists()
 

@@ -9,6 +9,8 @@
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/model/disks.h"
+#include "postinstall/model/location.h"
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_import.h"
 #include "postinstall/operations/trial.h"
@@ -41,7 +43,9 @@ static int check_copy(const struct rf_node_guest *source, const struct rf_node_g
                        "%s has its address, accounts and certificates on its disk, so a second one would "
                        "conflict with it; use --trial for an isolated copy",
                        from);
-    if (rf_guest_settled(copy))
+    if (rf_location_require(copy->node->root, to, err) < 0)
+        return -1;
+    if (rf_guest_settled(copy) || !rf_disks_blank(copy))
         return rf_fail(err, RF_FAILED, "%s already has a disk; choose a new guest, or delete it first", to);
     if (!rf_guest_foreign(copy) || copy->recipe->uefi != source->recipe->uefi ||
         rf_guest_disk_count(copy) != rf_guest_disk_count(source))

@@ -7,6 +7,8 @@
 #include "installer/engine/on_node.h"
 #include "postinstall/operations/power.h"
 
+#include <string.h>
+
 struct options {
     bool json;
 };
@@ -27,6 +29,8 @@ static int perform(const struct action *action, const char *name, bool json, rf_
     if (rf_on_node_claim(&node, name, action->operation, err) < 0)
         return -1;
     const struct rf_node_guest *guest = rf_node_guest_named(node.model, name);
+    if (!guest && strstr(name, RF_TRIAL_SUFFIX))
+        return rf_fail(err, RF_FAILED, "a trial copy can only be deleted; reboot it from inside");
     if (!guest)
         return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests",
                        name);
