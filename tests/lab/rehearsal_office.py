@@ -16,6 +16,7 @@ from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.customer import GUESTS
 from richtfest_lab.page.browser import chromium
 
+PAGE_SECONDS = 600  # a page may wait for several emulated guests, beside their periodic check
 PORTAL, TEXT = "password.musterkunde.example", "An offer, written on the laptop\n"
 
 
@@ -37,7 +38,7 @@ class Office:
     def choose_password(self, user, first, folder, refused=None):
         """In Chromium, because the first password works only at the portal."""
         self.passwords[user] = f"Größer als {first[::-1]}"
-        with chromium(folder, names={PORTAL: self.site.port}) as page:
+        with chromium(folder, seconds=PAGE_SECONDS, names={PORTAL: self.site.port}) as page:
             portal.log_in(page, f"https://{PORTAL}/", user, first)
             if refused:
                 portal.change_password(page, refused)

@@ -15,9 +15,9 @@ import time
 import pytest
 
 from conftest import KEPT, LOGS
-from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items, assert_healthy,
-                              assert_lost_shared_items, assert_refused, disabled_in_domain, kill_restore, restic,
-                              run_backup_timer)
+from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
+                              assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
+                              kill_restore, restic, run_backup_timer)
 from rehearsal_person import follow_one_person
 from rehearsal_pool import move_the_drives
 from rehearsal_second_site import continue_at_second_site
@@ -136,7 +136,7 @@ def employee(node, office, tmp_path_factory):
     """Emma, whom the admin adds on the page. Returns her session in the CRM."""
     node.run("chpasswd", input="jiku:correct horse\n")
     node.allow_plain_cockpit()
-    with in_network(node.world), chromium(tmp_path_factory.mktemp("admin"), ADDRESS) as page:
+    with in_network(node.world), chromium(tmp_path_factory.mktemp("admin"), ADDRESS, PAGE_SECONDS) as page:
         page.log_in(f"http://{ADDRESS}:9090/", "jiku", "correct horse")
         page.enter()
         page.click("Users")
