@@ -200,8 +200,9 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     node.virsh("define", "/dev/stdin", input=xml.replace("</devices>", more))
     node.run("qemu-img", "create", "-qf", "qcow2", "/srv/third", "1M")
     node.virsh("attach-disk", "--config", "box", "/srv/third", "vdx", "--subdriver=qcow2", "--serial=disk3")
-    dropped = ("the disk vdx (/srv/third), the <controller> device, the NIC 52:54:00:00:00:77, the redirection of COM1, "
-               "<serial> device 2, the <tpm> device, <video> device 2, the <watchdog> device\n")
+    dropped = ("the disk vdx (/srv/third), the <controller> device, the NIC 52:54:00:00:00:77, "
+               "the redirection of COM1, <serial> device 2, the <tpm> device, <video> device 2, "
+               "the <watchdog> device\n")
     configure(node, drivers="virtio")
     assert f"lacks: {dropped}" in richtfest(node, "plan", f"{STATE}/profile.yaml")
     output = node.run("richtfest", "apply", "--node", check=False).stdout
