@@ -150,8 +150,8 @@ int rf_answers_require_inserted(const struct rf_node_guest *guest, rf_error **er
     if (!live || strstr(live, path) || rf_answers_pending(guest, NULL) <= 0)
         return 0;
     return rf_fail(err, RF_FAILED,
-                   "%s was started without its answer CD; run 'virsh destroy %s', then 'richtfest apply --node'", name,
-                   name);
+                   "%s was started without its answer CD; run 'sudo virsh destroy %s', then 'richtfest apply --node'",
+                   name, name);
 }
 
 static bool has_started_loader(int console, off_t start)
