@@ -64,6 +64,8 @@ static int check_decompressor(rf_vzdump *backup, rf_error **err)
     message[strcspn(message, "\n")] = '\0';
     if (backup->child.status == NOT_STARTED)
         return rf_fail(err, RF_FAILED, "cannot run %s; install the package %s", backup->program, backup->program);
+    if (strstr(message, strerror(ENOTTY))) /* lzop prints a stale errno at an early end of its input */
+        return rf_fail(err, RF_FAILED, "the file is truncated; copy it again");
     return rf_fail(err, RF_FAILED, "the file is truncated or damaged (%s); copy it again", rf_printable(message));
 }
 

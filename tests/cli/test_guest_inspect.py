@@ -53,6 +53,7 @@ def described(path, content=None):
 def assert_refused(path, content, text):
     done = inspect(path, content)
     assert done.returncode == 3 and text in done.stderr and not done.stdout, done.stderr
+    assert "ioctl" not in done.stderr
 
 
 @pytest.mark.parametrize("name", FORMATS)
