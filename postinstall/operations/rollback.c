@@ -277,7 +277,9 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
         return -1;
     for (size_t i = 0; i < json_array_size(disks); i++) { /* the snapshot's disk may be larger than its volume */
         rf_autofree char *image = rf_node_image_path(model, name, i);
-        rf_image_prepare_growth(image, 0, NULL);
+        rf_autoerror rf_error *why = NULL;
+        if (rf_image_prepare_growth(image, 0, &why) < 0)
+            tell_failure(why, &words);
     }
     tell_newer_disks(domain, json_array_size(disks), &words);
     tell_lost_devices(guest, domain, added, &words);
