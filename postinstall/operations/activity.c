@@ -17,6 +17,8 @@
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
 
+#include <string.h>
+
 static void add_entry(json_t *status, const char *name, const char *operation, const char *state, const char *message)
 {
     json_array_append_new(json_object_get(status, "guests"), json_pack("{s:s,s:s,s:s,s:s}", "name", name, "operation",
@@ -84,8 +86,15 @@ static char *missing_disk(const rf_node_model *model, const char *name)
         return NULL;
     rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(model, name, RF_OP_START);
     rf_autofree char *path = obstacle.reason ? NULL : rf_disk_missing(guest);
-    return path ? rf_format("the disk %s of %s is missing; see docs/reference/operations.md#damaged-disks", path, name)
-                : NULL;
+    if (!path)
+        return NULL;
+    rf_autojson json_t *namesakes = rf_pool_files(model->root, basename(path));
+    const char *other = NULL;
+    for (size_t i = 0; i < json_array_size(namesakes); i++)
+        if (strcmp(json_string_value(json_array_get(namesakes, i)), path) != 0) /* a link to a missing volume */
+            other = json_string_value(json_array_get(namesakes, i));
+    return rf_format("the disk %s of %s is missing%s%s; see docs/reference/operations.md#damaged-disks", path, name,
+                     other ? ", but another pool has " : "", other ?: "");
 }
 
 static void add_damage(json_t *status, const rf_node_model *model, const char *name)

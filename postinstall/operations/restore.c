@@ -189,8 +189,9 @@ static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest
         return json_incref(former);
     rf_autofree char *what = rf_format("backup %.8s", snapshot);
     const struct rf_supersession supersession = {what, rf_json_string(chosen, "lineage"), rf_version_of(chosen),
-                                                 .discard_newer = request->discard_newer};
-    if (!rf_operation_scheduled(former) && rf_guest_may_supersede(backup->env, guest, &supersession, err) < 0)
+                                                 .discard_newer = request->discard_newer,
+                                                 .scheduled = rf_operation_scheduled(former)};
+    if (rf_guest_may_supersede(backup->env, guest, &supersession, err) < 0)
         return NULL;
     rf_autojson json_t *legacy = rf_partial_legacy(guest);
     json_t *record =

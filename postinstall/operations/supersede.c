@@ -263,9 +263,32 @@ static char *disks_in_shared_pool(const struct rf_node_guest *guest)
     return rf_image_on_volume(boot) || rf_image_reachable(boot) ? describe_unpublished(pool, name) : NULL;
 }
 
+/* An unavailable pool must not stop the recovery of all guests, so it causes only a warning. */
+static int check_scheduled(struct rf_step_env *env, const struct rf_node_guest *guest,
+                           const struct rf_supersession *supersession, rf_error **err)
+{
+    const rf_node_model *model = guest->node;
+    const char *name = guest->asked->name;
+    rf_autofree char *loss = disks_in_other_pool(guest, supersession);
+    if (loss && !supersession->discard_newer)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "%s; to go on without those writes, run 'richtfest backup restore %s --" RF_DISCARD_NEWER "'",
+                       loss, name);
+    if (loss)
+        rf_step_note(env, "going on, although %s", loss);
+    for (size_t i = 0; i < model->profile->storage.pools_count; i++) {
+        const char *pool = model->profile->storage.pools[i].name;
+        if (!rf_pool_available(model->root, pool))
+            rf_step_note(env, "warning: pool %s is unavailable, and may have newer disks of %s", pool, name);
+    }
+    return 0;
+}
+
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err)
 {
+    if (supersession->scheduled)
+        return check_scheduled(env, guest, supersession, err);
     if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 || /* only the images would be kept */
         rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;

@@ -14,6 +14,7 @@ struct rf_supersession {
     bool discard_newer;
     time_t file_time; /* of an import's boot disk, which has no later writes; 0 for a restore */
     const char *file; /* that disk, or NULL */
+    bool scheduled;   /* by a recovery, which has chosen between backups and copies already; only the pools are left */
 };
 
 /* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if a newer copy, or before

@@ -285,6 +285,11 @@ def test_no_restore_passes_over_disks_whose_location_record_is_lost(model):
     do(model, "backup")
     away = (record := model.host.path(f"{STATE}/locations/box.json")).rename(record.with_name("away"))
     assert f"{IN_BULK[0]} may be a newer disk" in refused(model.host, "richtfest backup restore box")
+    status = richtfest(model.host, "status --recorded --json", check=False)
+    (scheduled := model.host.path(f"{STATE}/guests/box/restore")).touch()
+    assert f"{IN_BULK[0]} may be a newer disk" in refused(model.host, "richtfest apply --node")
+    assert f"another pool has {IN_BULK[0]}" in status and not model.host.path(DISKS[0]).exists()
+    scheduled.unlink()
     away.rename(record)
     richtfest(model.host, "apply --node")
 

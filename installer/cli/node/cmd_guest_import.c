@@ -74,7 +74,8 @@ static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, con
     struct stat file = {0};
     rf_image_stat(source, &file);
     const struct rf_supersession supersession = {
-        "the import", *exported.id ? exported.id : NULL, version, discard_newer, file.st_mtime, source};
+        "the import",      *exported.id ? exported.id : NULL, version, discard_newer, file.st_mtime, source,
+        .scheduled = false};
     rf_events_add(events, rf_sink_console(STDERR_FILENO));
     return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
 }
