@@ -107,7 +107,7 @@ struct rf_unpack {
 };
 
 /* Unpacks the packages of image/data/NAME.packages with the dpkg options of NAME.dpkg into the new piece's "root", and writes
- * "PACKAGE VERSION" of what came to its "packages". */
+ * the installed packages to its "packages". */
 int rf_build_unpack(struct rf_step_env *env, const rf_build_piece *piece, const struct rf_unpack *wanted,
                     rf_error **err);
 

@@ -10,7 +10,7 @@
 static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
 {
     (void)build;
-    rf_key_add(&piece->cached.key, "recipe", "2");
+    rf_key_add(&piece->cached.key, "recipe", "3");
     rf_build_depends_archive(piece);
     if (rf_build_depends_data(piece, "guest.packages", err) < 0 || rf_build_depends_data(piece, "guest.dpkg", err) < 0)
         return -1;

@@ -16,7 +16,7 @@ static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
 {
     (void)err;
     rf_autofree char *date = rf_format("%lld", (long long)build->date);
-    rf_key_add(&piece->cached.key, "recipe", "2");
+    rf_key_add(&piece->cached.key, "recipe", "3");
     rf_key_add(&piece->cached.key, "version", build->version);
     rf_key_add(&piece->cached.key, "suite", build->suite);
     rf_key_add(&piece->cached.key, "date", date);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "image/medium/manifest.h"
 
+#include "base/core/json.h"
 #include "base/core/memory.h"
 
 #include <stdio.h>
@@ -25,8 +26,8 @@ static json_t *payload_json(const struct rf_payload *payload)
     return json;
 }
 
-/* "PACKAGE VERSION" lines to an object. */
-static json_t *packages_json(const char *list)
+/* The lines of rf_chroot_packages as {PACKAGE: VERSION}. `origins` gets {"PACKAGE VERSION": the rest of the line}. */
+static json_t *packages_json(const char *list, json_t *origins)
 {
     json_t *json = json_object();
     rf_autofree char *copy = rf_strdup(list);
@@ -34,6 +35,11 @@ static json_t *packages_json(const char *list)
         char *version = strchr(line, ' ');
         if (!version)
             continue;
+        char *origin = strchr(version + 1, ' ');
+        if (origin) {
+            *origin++ = '\0';
+            json_object_set_new(origins, line, json_string(origin));
+        }
         *version++ = '\0';
         json_object_set_new(json, line, json_string(version));
     }
@@ -45,14 +51,16 @@ json_t *rf_manifest_json(const struct rf_manifest *manifest)
     char date[21];
     rf_manifest_date(manifest->date, date);
     json_t *payloads = json_array(), *packages = json_object();
+    rf_autojson json_t *origins = json_object();
     for (size_t i = 0; i < manifest->payloads_count; i++)
         json_array_append_new(payloads, payload_json(&manifest->payloads[i]));
     for (size_t i = 0; i < manifest->packages_count; i++)
-        json_object_set_new(packages, manifest->packages[i].of, packages_json(manifest->packages[i].list));
-    return json_pack("{s:i,s:s,s:s*,s:s,s:s,s:s,s:s,s:s,s:o,s:O*,s:o}", "richtfest", RF_MANIFEST_FORMAT, "version",
+        json_object_set_new(packages, manifest->packages[i].of, packages_json(manifest->packages[i].list, origins));
+    return json_pack("{s:i,s:s,s:s*,s:s,s:s,s:s,s:s,s:s,s:o,s:O*,s:o,s:O*}", "richtfest", RF_MANIFEST_FORMAT, "version",
                      manifest->version, "commit", manifest->commit, "suite", manifest->suite, "kernel",
                      manifest->kernel, "date", date, "sources", manifest->sources, "archive", manifest->archive,
-                     "payloads", payloads, "artefacts", manifest->artefacts, "packages", packages);
+                     "payloads", payloads, "artefacts", manifest->artefacts, "packages", packages, "origins",
+                     json_object_size(origins) ? origins : NULL);
 }
 
 void rf_manifest_volume(const char *digest, time_t date, char ret_id[23], char ret_digits[17])

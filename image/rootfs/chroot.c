@@ -38,10 +38,11 @@ int rf_chroot_units(rf_runner *runner, const char *root, char *const *enable, ch
 
 int rf_chroot_packages(rf_runner *runner, const char *root, const char *path, rf_error **err)
 {
+    static const char format[] =
+        "--showformat=${Package} ${Version} ${Architecture} ${source:Package} ${source:Version}\\n";
     rf_autofree char *admin = rf_format("--admindir=%s/var/lib/dpkg", root);
     rf_autofree char *text = NULL;
-    if (rf_run_output(runner, RF_ARGV("dpkg-query", admin, "--show", "--showformat=${Package} ${Version}\\n"), &text,
-                      err) < 0)
+    if (rf_run_output(runner, RF_ARGV("dpkg-query", admin, "--show", format), &text, err) < 0)
         return -1;
     return rf_write_file(path, text, strlen(text), 0644, err);
 }

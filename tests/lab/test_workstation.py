@@ -78,6 +78,7 @@ def test_the_bill_of_materials_lists_every_package(richtfest):
                          for image, listed in manifest["packages"].items() for name, version in listed.items()}
     library = next(package for package in packages.values() if package["name"] == "libstdc++6")
     assert library["externalRefs"][0]["referenceLocator"].startswith("pkg:deb/debian/libstdc%2B%2B6@")
+    assert "?arch=amd64&distro=trixie&upstream=gcc-" in library["externalRefs"][0]["referenceLocator"]
 
 
 def test_a_signed_profile_is_embedded_and_exported_for_netboot(lab, richtfest):
