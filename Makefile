@@ -184,15 +184,18 @@ asan asan-build:
 docs docs-check: export RICHTFEST_RECIPES := postinstall/recipes
 docs: $(PROGRAM)
 	$(PROGRAM) docs profile >docs/reference/profile.md
+	$(PROGRAM) docs commands >docs/reference/commands.md
 	$(PROGRAM) docs profile-schema >docs/reference/profile.schema.json
 
 docs-check: $(PROGRAM)
+	@$(PROGRAM) docs commands | cmp -s - docs/reference/commands.md || \
+	  { echo "docs/reference/commands.md is old: make docs"; exit 1; }
 	@$(PROGRAM) docs profile | cmp -s - docs/reference/profile.md || { echo "docs/reference/profile.md is old: make docs"; exit 1; }
 	@$(PROGRAM) docs profile-schema | cmp -s - docs/reference/profile.schema.json || \
 	  { echo "docs/reference/profile.schema.json is old: make docs"; exit 1; }
 
 ## make install   the program, manual, shell completion and all that `image build` needs (DESTDIR= PREFIX=/usr)
-install: install-program $(if $(FOR_NODE),,install-workstation)
+install: install-program install-help $(if $(FOR_NODE),install-node-manual,install-workstation)
 
 SHARE = $(DESTDIR)$(PREFIX)/share
 ZSH_COMPLETIONS ?= $(PREFIX)/share/zsh/$(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
@@ -206,9 +209,14 @@ EXAMPLES := LICENSE profiles/musterkunde.yaml profiles/examples tests/machines/m
 
 # The ISO's program is compiled for the ISO's own Debian release, so `image build` needs the source tree.
 install-workstation: install-program
-	$(call copy,Makefile VERSION $(ROOMS),$(SHARE)/richtfest/source)
+	$(call copy,--exclude=docs/images Makefile VERSION $(ROOMS) docs,$(SHARE)/richtfest/source)
 	umask 022 && echo $(COMMIT) >"$(SHARE)/richtfest/source/COMMIT"
 	$(call copy,README.md CHANGELOG.md SECURITY.md CONTRIBUTING.md docs $(EXAMPLES),$(SHARE)/doc/richtfest)
+
+install-node-manual:
+	$(call copy,--exclude=docs/images docs,$(SHARE)/doc/richtfest)
+
+install-help: $(PROGRAM)
 	$(PROGRAM) manual pages "$(SHARE)/man/man1"
 	install -d "$(SHARE)/bash-completion/completions" "$(DESTDIR)$(ZSH_COMPLETIONS)"
 	umask 022 && $(PROGRAM) manual bash-completion >"$(SHARE)/bash-completion/completions/richtfest"
@@ -273,7 +281,7 @@ unit-build: $(UNIT_TESTS)
 clean:
 	rm -rf $(BUILD)
 
-.PHONY: FORCE deb install-program install-workstation
+.PHONY: FORCE deb install-program install-workstation install-node-manual install-help
 .PHONY: failover pools rehearsal run-cluster check test-iso test-images asan-build lab-slow release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help

@@ -15,8 +15,8 @@ enum { SECONDS = 1800 };
 
 #define WORK "/richtfest" /* in the build root: source/, build/, stage/ */
 
-/* What the program is built from. */
-static const char *const rooms[] = {"base", "profiles", "raid", "postinstall", "image", "installer"};
+/* What the program and its manual are built from. */
+static const char *const rooms[] = {"base", "profiles", "raid", "postinstall", "image", "installer", "docs"};
 static const char *const files[] = {"Makefile", "VERSION"};
 
 static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)

@@ -185,7 +185,8 @@ static inline void start(struct fixture *self)
     rf_autofree char *data = rf_format("%s/image/data", self->source);
     copy_tree("image/data", data);
     static const char *const files[] = {
-        "base/a.c", "profiles/a.c", "raid/a.c", "postinstall/recipes/ad/files/etc/x", "installer/a.c", "Makefile"};
+        "base/a.c",      "profiles/a.c", "raid/a.c", "postinstall/recipes/ad/files/etc/x",
+        "installer/a.c", "docs/a.md",    "Makefile"};
     for (size_t i = 0; i < RF_COUNT(files); i++)
         put(self->source, files[i], "x", 1);
     put(self->source, "VERSION", "0.1.0\n", 6);

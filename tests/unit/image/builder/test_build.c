@@ -55,6 +55,7 @@ static void only_what_changed_is_made_again(void **state)
     } changes[] = {
         {"installer/a.c", "program squashfs manifest"},
         {"Makefile", "program squashfs manifest"},
+        {"docs/a.md", "program squashfs manifest"},
         {"image/data/root/etc/hostname", "program squashfs manifest"}, /* it lies in the program's room, too */
         {"image/data/root/usr/lib/richtfest/initrd/modules", "initrd program squashfs manifest"},
         {"image/data/node.packages", "node-root initrd program squashfs manifest"},
