@@ -51,23 +51,49 @@ char *rf_format(const char *format, ...)
     return text;
 }
 
+/* The capacity is the next power of two, so most calls of realloc(3) change nothing. */
+static void append_bytes(char **text, size_t *length, const char *bytes, size_t size)
+{
+    size_t capacity = 16;
+    *length = *text ? *length + strlen(*text + *length) : 0;
+    while (capacity <= *length + size)
+        capacity *= 2;
+    char *longer = realloc(*text, capacity);
+    if (!longer)
+        abort();
+    memcpy(longer + *length, bytes, size);
+    *length += size;
+    longer[*length] = '\0';
+    *text = longer;
+}
+
 void rf_append(char **text, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
     rf_autofree char *more = rf_format_list(format, args);
     va_end(args);
-    char *longer = rf_format("%s%s", *text ? *text : "", more);
-    free(*text);
-    *text = longer;
+    append_bytes(text, &(size_t){0}, more, strlen(more));
+}
+
+void rf_append_at(char **text, size_t *length, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    rf_autofree char *more = rf_format_list(format, args);
+    va_end(args);
+    append_bytes(text, length, more, strlen(more));
 }
 
 char *rf_replace(const char *text, const char *from, const char *to)
 {
     char *result = NULL;
-    for (const char *at; (at = strstr(text, from)); text = at + strlen(from))
-        rf_append(&result, "%.*s%s", (int)(at - text), text, to);
-    rf_append(&result, "%s", text);
+    size_t length = 0;
+    for (const char *at; (at = strstr(text, from)); text = at + strlen(from)) {
+        append_bytes(&result, &length, text, (size_t)(at - text));
+        append_bytes(&result, &length, to, strlen(to));
+    }
+    append_bytes(&result, &length, text, strlen(text));
     return result;
 }
 

@@ -23,6 +23,11 @@ char *rf_strdup(const char *text);                                      /* NULL 
 char *rf_format(const char *format, ...) RF_PRINTF(1, 2);               /* asprintf that cannot fail */
 char *rf_format_list(const char *format, va_list args) RF_PRINTF(1, 0); /* for functions with `...` themselves */
 void rf_append(char **text, const char *format, ...) RF_PRINTF(2, 3);   /* grows *text (NULL is empty) */
+
+/* rf_append without its search for the end, for loops over outside input. *length starts as 0, and the text must not be
+ * shortened between calls. */
+void rf_append_at(char **text, size_t *length, const char *format, ...) RF_PRINTF(3, 4);
+
 /* A copy of `text` with `to` wherever `from` (not empty) stands; the caller frees it. */
 char *rf_replace(const char *text, const char *from, const char *to);
 

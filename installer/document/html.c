@@ -9,7 +9,7 @@
 
 void rf_html_raw(struct rf_html *html, const char *markup)
 {
-    rf_append(&html->text, "%s", markup);
+    rf_append_at(&html->text, &html->length, "%s", markup);
 }
 
 static void append_escaped(struct rf_html *html, const char *text)
@@ -78,12 +78,17 @@ static bool append_template(struct rf_html *html, const json_t *values, const ch
     return filled;
 }
 
+void rf_html_text(struct rf_html *html, const json_t *values, const char *text)
+{
+    append_template(html, values, text);
+}
+
 void rf_html_element(struct rf_html *html, const char *tag, const json_t *values, const char *english,
                      const char *german)
 {
-    rf_append(&html->text, "<%s>", tag);
+    rf_append_at(&html->text, &html->length, "<%s>", tag);
     append_template(html, values, html->language == RF_GERMAN ? german : english);
-    rf_append(&html->text, "</%s>\n", tag);
+    rf_append_at(&html->text, &html->length, "</%s>\n", tag);
 }
 
 void rf_html_table(struct rf_html *html, const struct rf_html_field *columns, const json_t *rows)
@@ -111,7 +116,7 @@ void rf_html_properties(struct rf_html *html, const struct rf_html_field *fields
         if (append_template(&cell, values, field->value)) {
             rf_html_raw(html, "<tr>");
             rf_html_element(html, "th", NULL, field->english, field->german);
-            rf_append(&html->text, "<td>%s</td></tr>\n", cell.text);
+            rf_append_at(&html->text, &html->length, "<td>%s</td></tr>\n", cell.text);
         }
         free(cell.text);
     }

@@ -15,6 +15,7 @@ enum rf_language { RF_ENGLISH, RF_GERMAN };
 struct rf_html {
     enum rf_language language;
     char *text; /* the caller frees it */
+    size_t length;
 };
 
 /* A table column, or a row of a property table: its label in both languages, and the template of its value. */
@@ -24,6 +25,9 @@ struct rf_html_field {
 
 /* Appends constant markup as it is. */
 void rf_html_raw(struct rf_html *html, const char *markup);
+
+/* Appends a template without an element, also within a double-quoted attribute. */
+void rf_html_text(struct rf_html *html, const json_t *values, const char *text);
 
 /* Appends <tag>template</tag> in the page's language. `values` may be NULL. */
 void rf_html_element(struct rf_html *html, const char *tag, const json_t *values, const char *english,
