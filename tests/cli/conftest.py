@@ -2,21 +2,15 @@
 """What the tests share: a node that is a /var/lib of their own. Guests' scripts are imported from where the image build takes them: what Python would leave
 beside those would be built in."""
 import os
-import pathlib
 import re
 import shutil
 import subprocess
 import sys
 
 import pytest
+from sandbox import INSIDE, PROGRAM, TOP
 
 sys.dont_write_bytecode = True
-
-TOP = pathlib.Path(__file__).resolve().parents[2]
-PROGRAM = pathlib.Path(os.environ.get("BUILD", TOP / "build")).absolute() / "richtfest"
-# Without /sys/class/tty it knows no console of this machine that it could write to.
-INSIDE = """mount --make-rprivate / && mount --bind "$1" /run && mount --bind "$2" /var/lib && mount -t tmpfs none /sys/class/tty &&
-shift 2 && exec "$@\""""
 
 
 @pytest.fixture

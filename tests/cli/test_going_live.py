@@ -5,7 +5,7 @@ import json
 import subprocess
 
 import yaml
-from conftest import INSIDE, PROGRAM
+from sandbox import INSIDE, PROGRAM
 from profile_cases import BACKUP, plus
 from test_profile_input import summary
 

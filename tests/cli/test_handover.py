@@ -8,7 +8,7 @@ from html.parser import HTMLParser
 
 import pytest
 import yaml
-from conftest import INSIDE, PROGRAM, TOP
+from sandbox import INSIDE, PROGRAM, TOP
 
 SECRET = "s3cr3t-marker"
 MARKUP = "<script>alert(1)</script> & \"Söhne\" `{date}` </title>"

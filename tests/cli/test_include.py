@@ -8,7 +8,7 @@ import subprocess
 import pytest
 import yaml
 
-from conftest import PROGRAM, TOP
+from sandbox import PROGRAM, TOP
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAILHCZ9Dg3Gm8zHHNywFNCwFZL8rkjBMgw3l3iGphnGcz"
 OTHER = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDecNZ/spsvqKq+aJEfK+UvQNz3lFCzHel0tgNhQIc/S"

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 import yaml
-from conftest import PROGRAM, TOP
+from sandbox import PROGRAM, TOP
 
 BULK = {"name": "bulk", "kind": "xfs", "disks": {"match": {"serial": "BULK*"}}, "level": "raid1"}
 SAN = {"name": "san", "kind": "iscsi", "server": "san", "target": "iqn.2026-01.example:a", "wwn": "0x" + "6" * 32}

@@ -9,7 +9,7 @@ import textwrap
 
 import pytest
 
-from conftest import PROGRAM, TOP
+from sandbox import PROGRAM, TOP
 
 JOERG = {"name": "joerg", "given": "Jörg", "surname": "O'Groß, Dr.", "mail": "jg@kunde.example",
          "groups": ["Büro", "ts-users"]}

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from conftest import PROGRAM
+from sandbox import PROGRAM
 
 ANNA = {"name": "anna", "given": "Anna", "surname": "Muster"}
 MAIL = {"mail": "anna@kunde.example"}

@@ -5,7 +5,6 @@ happened."""
 import contextlib
 import functools
 import glob
-import json
 import os
 import re
 import shutil
@@ -19,7 +18,7 @@ from richtfest_lab.benches import uml
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.faults.powered import QEMU, UML
 from richtfest_lab.faults.table import Table
-from richtfest_lab.guests import caddy, recipe_lab
+from richtfest_lab.guests import recipe_lab
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.network.httpd import Server
@@ -27,27 +26,13 @@ from richtfest_lab.network.pki import Authority
 from richtfest_lab.nodes import drill
 from richtfest_lab.nodes.kept import Kept
 from richtfest_lab.nodes.reports import Reports
-from richtfest_lab.vm.machine import Machine, free_port
+from richtfest_lab.suite import IMAGES, ISO, KEPT, LOGS, PROGRAM, ROOT, Lab
+from richtfest_lab.vm.machine import free_port
 
 pytest.register_assert_rewrite("identity_walk", "rehearsal_office", "rehearsal_person", "rehearsal_pool",
                                "rehearsal_swarm", "rehearsal_trial")
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
-# The second is a processor that the emulator has forgotten to wake (see richtfest_lab/host.py).
-DEAD_KERNEL = r"Kernel panic - not syncing.*|rcu: rcu_\w+ kthread timer wakeup didn't happen.*"
 KEEP_DISKS = "RF_KEEP_DISKS"  # set: disks of failed tests are kept too
-
-
-def setting(name, default):
-    """A path from the environment, or the one in the build folder."""
-    return os.path.abspath(os.environ.get(name) or os.path.join(ROOT, default))
-
-
-ISO = setting("RF_ISO", "build/richtfest.iso")
-PROGRAM = setting("RF_PROGRAM", "build/richtfest")
-LOGS = setting("RF_LAB_LOGS", "build/lab")
-KEPT = os.path.join(LOGS, "kept")  # nodes that are installed once for an ISO
-IMAGES = os.environ.get("RF_GUEST_IMAGES")  # the guests' images, built elsewhere with all that belongs in them
 
 
 def pytest_configure(config):
@@ -78,54 +63,6 @@ def pytest_report_header():
     return lines + ([f"lab: WARNING: {warning}"] if warning else [])
 
 
-class Lab:
-    """What one test gets: a folder, and machines that end with it."""
-
-    def __init__(self, folder, boots):
-        self.folder = folder
-        self.machines = []
-        self.kernel = QEMU  # of its benches: see the fixture `kernel`
-        self._boots = boots
-
-    def path(self, name):
-        """A file in the test's folder."""
-        return os.path.join(self.folder, name)
-
-    def start(self, spec):
-        """Starts a machine; the test's end stops it."""
-        machine = Machine(spec, self.path(spec.name))
-        self.machines.append(machine)
-        self._boots.append((os.path.basename(self.folder), spec.name, time.monotonic()))
-        return machine.start()
-
-    def take(self, machine):
-        """Starts one that was made elsewhere, a workbench; the test's end stops it, and a failure shows its console."""
-        self.machines.append(machine)
-        return machine.start()
-
-    def drop(self, machine):
-        """One that has served: its end is no reason to wait no longer for the others."""
-        machine.stop()
-        self.machines.remove(machine)
-
-    def stop(self):
-        """Stops them all."""
-        for machine in self.machines:
-            machine.stop()
-
-    def trouble(self):
-        """For Reports.wait(): why it makes no sense to wait on."""
-        for machine in self.machines:
-            if not machine.alive():
-                return f"QEMU of {machine.spec.name} has ended\n{machine.console.tail()}"
-            if machine.out_of_room():
-                return f"{machine.spec.name} stands still: there is no room left on this host's disk (df {machine.folder})"
-            dead = re.search(DEAD_KERNEL, machine.console.text())
-            if dead:
-                return f"{machine.spec.name}: {dead.group(0)}\n{machine.console.tail()}"
-        return None
-
-
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     """The consoles' tails become part of a failure's text."""
@@ -146,24 +83,6 @@ def pytest_runtest_logreport(report):
         os.makedirs(LOGS, exist_ok=True)
         with open(os.path.join(LOGS, "failures.log"), "a", encoding="utf-8") as log:
             print(f"== {time.ctime()} {report.nodeid}", report.longreprtext, report.capstdout, sep="\n", file=log)
-
-
-def artefacts_of_images(recipe):
-    """What the manifest beside the ISO says of them, if the recipe's image is that ISO's; else nobody knows, and they are taken for whole."""
-    image, manifest = os.path.join(IMAGES, f"{recipe}.qcow2"), f"{ISO}.json"
-    if not os.path.exists(image) or not os.path.exists(manifest):
-        return []
-    with open(manifest, encoding="utf-8") as file:
-        known = json.load(file)
-    of_iso = any(payload["path"] == f"/guests/{recipe}.qcow2" and payload["size"] == os.path.getsize(image) for payload in known["payloads"])
-    return known["artefacts"] if of_iso else []
-
-
-def lacking_artefacts(program, recipe):
-    """What the recipe needs, Debian does not carry, and is not here: names; [] where the recipe is whole."""
-    if IMAGES:
-        return recipe_lab.missing(artefacts_of_images(recipe), recipe)
-    return recipe_lab.lacking_artefacts(program, recipe)
 
 
 @pytest.fixture(scope="session")
@@ -200,33 +119,6 @@ def house(request, program, tools):
 def people(house):
     """The passwords of the directory's users."""
     return house.guest("dc1").secrets
-
-
-@contextlib.contextmanager
-def published(house, name):
-    """One of its guests, healthy and reached by its published name."""
-    try:
-        caddy.program()
-    except LabMissing as missing:
-        pytest.skip(str(missing))
-    with alone(house, name) as guest:
-        yield guest
-
-
-@contextlib.contextmanager
-def alone(house, name):
-    """One of its guests, healthy. Its plug is pulled at the end, also where it never came up: the next ones need the processor."""
-    try:
-        yield house.up(name)
-    finally:
-        house.down(name)
-
-
-def picture_path(folder, name):
-    """Where a picture for the docs belongs: into the folder that RF_SCREENSHOTS names, else into the test's own."""
-    wanted = os.path.abspath(os.environ.get("RF_SCREENSHOTS") or folder)
-    os.makedirs(wanted, exist_ok=True)
-    return os.path.join(wanted, name)
 
 
 @pytest.fixture
@@ -411,7 +303,6 @@ def pytest_terminal_summary(terminalreporter, config):
         terminalreporter.write_line(f"  {report.duration:7.1f} s  {report.outcome:6}  {report.nodeid}")
     if terminalreporter.stats.get("failed"):
         terminalreporter.write_line(f"logs of what failed: {LOGS}")
-
 
 
 @pytest.fixture(scope="module")

@@ -6,7 +6,6 @@ import json
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import portal, rdp, web
 from richtfest_lab.clients.dav import Dav
@@ -15,6 +14,7 @@ from richtfest_lab.errors import LabError
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.customer import GUESTS
 from richtfest_lab.page.browser import chromium
+from richtfest_lab.suite import LOGS
 
 PAGE_SECONDS = 600  # a page may wait for several emulated guests, beside their periodic check
 PORTAL, TEXT = "password.musterkunde.example", "An offer, written on the laptop\n"

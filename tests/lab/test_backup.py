@@ -13,12 +13,12 @@ import time
 
 import pytest
 
-from conftest import IMAGES, LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.backup_node import DISK, POOL, REST, SERVED, STATE, BackupNode, send
+from richtfest_lab.suite import IMAGES, LOGS
 
 MIB = 1 << 20
 SIZE = 3000 * MIB + 512  # the last segment is short

@@ -7,11 +7,11 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_pair import PATTERN, POOL, STATE, Pair
+from richtfest_lab.suite import LOGS
 
 BACKUP = "backup: {repository: 'rest:http://192.0.2.1:8000/customer', test: never}\n"
 

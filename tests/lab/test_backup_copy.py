@@ -6,10 +6,10 @@ import os
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.backup_node import REST, SERVED, STATE
 from richtfest_lab.nodes.repository_node import LOCAL, running
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

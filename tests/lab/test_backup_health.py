@@ -10,12 +10,12 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.backup_node import DISK, PORT, REST, SERVED, STATE, send
 from richtfest_lab.nodes.repository_node import DAY, LOCAL, SHORT, running
+from richtfest_lab.suite import LOGS
 
 MIB = 1 << 20
 OWN = "on one of the node's own file systems"

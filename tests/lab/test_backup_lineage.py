@@ -7,11 +7,11 @@ import signal
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.backup_node import DISK, POOL, STATE, send
 from richtfest_lab.nodes.repository_node import LOCAL, SHORT, running
 from richtfest_lab.operations.cases import damage_repairably
+from richtfest_lab.suite import LOGS
 
 LINEAGE = f"{STATE}/guests/box/lineage.json"
 CONFLICT = "backups of another disk named box"

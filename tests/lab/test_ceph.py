@@ -7,10 +7,10 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import node_root, wait_for
 from richtfest_lab.nodes.ceph_site import CephSite, ceph, problems
 from richtfest_lab.nodes.pooled_site import richtfest
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 DATA = "/usr/bin/rados"

@@ -8,12 +8,12 @@ import shutil
 import pytest
 from test_ha import assert_taken_over
 
-from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import GUEST, Host, Site, until
 from richtfest_lab.benches.ha_maintenance import equip, richtfest, wait_turn_passed
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.ceph_site import SMALL, SMALL_PATH
+from richtfest_lab.suite import LOGS
 from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = pytest.mark.long

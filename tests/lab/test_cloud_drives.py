@@ -11,11 +11,11 @@ from test_drives import SERVER, User
 from test_office import application
 from test_shares import cacls
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients.web import basic
 from richtfest_lab.guests.data_disk import attach_disk
 from richtfest_lab.guests.domain import Domain
+from richtfest_lab.suite import LOGS
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")]
 SHARES = [{"name": "Office", "write": ["office"], "disk": 2},

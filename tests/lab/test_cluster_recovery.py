@@ -7,12 +7,12 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, REPOSITORY, Site
+from richtfest_lab.suite import LOGS
 
 BACKUP = f"backup: {{repository: '{REPOSITORY}', test: never}}\n"
 GUEST = ("  - {{name: {}, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, "

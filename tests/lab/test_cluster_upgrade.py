@@ -10,11 +10,11 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import GUEST, SECONDS, TOP, until
 from richtfest_lab.benches.ha_maintenance import ReleaseSite, history
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

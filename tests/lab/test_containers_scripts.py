@@ -5,11 +5,11 @@ import json
 
 import pytest
 
-from conftest import KEPT
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.benches.podman import PodmanGuest, guest_root
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import compose_sample
+from richtfest_lab.suite import KEPT
 
 pytestmark = pytest.mark.long
 

@@ -11,7 +11,6 @@ import time
 
 import pytest
 
-from conftest import picture_path
 from richtfest_lab.clients import browser, laptop, logins, rdp_laptop, web
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.clients.kerberos import Kerberos
@@ -19,6 +18,7 @@ from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabError, LabMissing
 from richtfest_lab.inputs import profile
 from richtfest_lab.nodes.node import COCKPIT, SSH, Node, says_nothing
+from richtfest_lab.suite import picture_path
 from richtfest_lab.vm.disks import Disk
 from richtfest_lab.vm.machine import Spec, forwards, free_port
 

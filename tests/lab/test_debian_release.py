@@ -9,10 +9,10 @@ import subprocess
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, Container, copy_tree, node_root, wait_for
 from richtfest_lab.guests.container import BOOT, PROGRAMS, GuestContainer
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

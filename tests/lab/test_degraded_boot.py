@@ -17,11 +17,11 @@ import time
 
 import pytest
 
-from conftest import KEPT, LOGS
 from richtfest_lab.errors import LabError
 from richtfest_lab.faults.degraded import LEVELS, removals, role
 from richtfest_lab.inputs import profile
 from richtfest_lab.nodes import kept, small
+from richtfest_lab.suite import KEPT, LOGS
 from richtfest_lab.vm.disks import GB, overlay
 
 pytestmark = pytest.mark.long

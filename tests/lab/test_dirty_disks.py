@@ -12,7 +12,6 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.installation import KILLED, text_of
 from richtfest_lab.benches.workbench import MEDIUM, PROGRAM, THIN_MEDIUM
 from richtfest_lab.errors import LabError
@@ -24,6 +23,7 @@ from richtfest_lab.network.httpd import Server
 from richtfest_lab.nodes import small
 from richtfest_lab.nodes.node import SSH
 from richtfest_lab.nodes.reports import Reports
+from richtfest_lab.suite import LOGS
 from richtfest_lab.vm import disks, keyboard
 from richtfest_lab.vm.console import plain
 from richtfest_lab.vm.disks import GB, Disk

@@ -9,7 +9,6 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip
 from richtfest_lab.clients import web
@@ -19,6 +18,7 @@ from richtfest_lab.inputs.copies import Copies
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, POOL, STATE, in_network, running_node
+from richtfest_lab.suite import LOGS
 
 LACKING = Copies().lacks("dolibarr", "dolibarr-22")
 pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(LACKING), reason=LACKING or "")]

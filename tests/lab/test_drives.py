@@ -9,13 +9,13 @@ import urllib.parse
 import pytest
 from test_office import binds, revoke
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import web
 from richtfest_lab.clients.portal import change_password, log_in, wait_changed, wait_refused
 from richtfest_lab.guests.domain import SHARED, Domain
 from richtfest_lab.network.relay import relay
 from richtfest_lab.page.browser import chromium
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 SERVER = "files.ad.test.example"

@@ -7,13 +7,13 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.locking_site import MOUNTED, PRIVATE, LockingSite, unlock
 from richtfest_lab.nodes.pooled_site import MIB, disk_path, richtfest, state
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

@@ -8,11 +8,11 @@ import pathlib
 import pytest
 from test_office import application
 
-from conftest import LOGS
 from richtfest_lab.clients import dolibarr, tryton
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.guests.domain import BASE, DC, SHARED
 from richtfest_lab.guests.existing_domain import ExistingDomain
+from richtfest_lab.suite import LOGS
 
 
 @pytest.fixture(scope="module")

@@ -5,10 +5,10 @@ import os
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.guests.domain import BASE, SHARED, Domain
 from richtfest_lab.nodes.container_node import publish_command
+from richtfest_lab.suite import LOGS
 
 OWN = "Aa1-own-password"
 COMPANY = "O'Neill & Söhne %s \\ --"

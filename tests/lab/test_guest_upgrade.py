@@ -9,9 +9,9 @@ import shutil
 
 import pytest
 
-from conftest import IMAGES, LOGS
 from richtfest_lab import host
 from richtfest_lab.nodes.container_node import POOL, publish_command, running_node
+from richtfest_lab.suite import IMAGES, LOGS
 
 pytestmark = pytest.mark.long
 

@@ -5,9 +5,9 @@ import os
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import STATE, publish_command, running_node
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

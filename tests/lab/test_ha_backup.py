@@ -9,10 +9,10 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import GUEST, Site, until
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import LOGS
 from test_ha import assert_one_history
 from test_ha_disks import POOL, refusal
 

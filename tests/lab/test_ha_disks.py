@@ -9,10 +9,10 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import GUEST, SECONDS, Site, until
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

@@ -6,10 +6,10 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_pair import STATE, TPMS, Pair, guest_uuid
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 

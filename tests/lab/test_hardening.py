@@ -15,8 +15,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.nodes.container_node import ADDRESS, ADDRESS6, STATE, in_network, running_node
+from richtfest_lab.suite import LOGS
 
 OFFICE, COLLEAGUE, STRANGER, OFFICE6, STRANGER6 = "192.0.2.7", "192.0.2.8", "192.0.2.200", "2001:db8::7", "2001:db8::8"
 PEER, PASSWORD = "10.21.0.2", "correct horse"

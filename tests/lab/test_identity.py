@@ -14,13 +14,13 @@ from identity_office import (WITHOUT_NEXTCLOUD, add_cloud, add_crm, add_files, c
 from identity_walk import Walk
 from test_office import application, binds
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import dolibarr
 from richtfest_lab.errors import LabError
 from richtfest_lab.guests.domain import SHARED, Domain
 from richtfest_lab.guests.managed import Manager
 from richtfest_lab.inputs.staff import LARGE_IMPORT, LARGE_IMPORT_USERS
+from richtfest_lab.suite import LOGS
 
 DRIVE = "Office%20(files)"
 needs_nextcloud = pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")

@@ -10,12 +10,12 @@ import subprocess
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.inputs.appliance import ova, ovf
 from richtfest_lab.nodes.container_node import POOL, STATE, running_node
+from richtfest_lab.suite import LOGS
 
 MIB = 1 << 20
 TOP = pathlib.Path(host.TOP)

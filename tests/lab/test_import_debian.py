@@ -8,11 +8,11 @@ import shutil
 
 import pytest
 
-from conftest import KEPT, LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs import debian_vm, vma
 from richtfest_lab.nodes.container_node import POOL, running_node
+from richtfest_lab.suite import KEPT, LOGS
 
 pytestmark = pytest.mark.long
 

@@ -13,12 +13,12 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.installation import KILLED, OTHER, difference, section, text_of
 from richtfest_lab.benches.workbench import PROGRAM
 from richtfest_lab.errors import LabError, gist
 from richtfest_lab.faults.power import Fault
 from richtfest_lab.faults.powered import QEMU, SECONDS, UML, bench_at_power, install_whole, undisturbed
+from richtfest_lab.suite import LOGS
 from richtfest_lab.vm.disks import checksum
 
 pytestmark = pytest.mark.long

@@ -14,11 +14,11 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.installation import OTHER, SHAPES, text_of
 from richtfest_lab.benches.workbench import PROGRAM
 from richtfest_lab.faults.kills import COLUMNS, DURING, PLACES, SEED, Kills
 from richtfest_lab.faults.powered import QEMU, SECONDS, UML, bench_at_power, install_whole, installed_again_and_again
+from richtfest_lab.suite import LOGS
 from richtfest_lab.vm.disks import checksum
 
 pytestmark = pytest.mark.long

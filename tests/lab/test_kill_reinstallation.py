@@ -9,11 +9,11 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.installation import KILLED, OTHER, PRELUDE, difference, text_of
 from richtfest_lab.benches.workbench import PROGRAM, THIN_MEDIUM
 from richtfest_lab.faults.kills import COLUMNS, DURING, LOOKS, PLACES, SEED
 from richtfest_lab.faults.powered import SECONDS, UML, bench_at_power, installed_again_and_again
+from richtfest_lab.suite import LOGS
 from richtfest_lab.vm.disks import checksum
 
 pytestmark = [pytest.mark.long, pytest.mark.parametrize("kernel", [UML], indirect=True)]

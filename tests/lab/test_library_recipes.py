@@ -13,7 +13,7 @@ import types
 import pytest
 import yaml
 
-import conftest
+from richtfest_lab import suite
 import recipe_lab as recipe_lab_command
 from richtfest_lab.clients import dolibarr
 from richtfest_lab.errors import LabError, LabMissing
@@ -383,9 +383,9 @@ def test_pictures_for_the_docs_go_where_somebody_wants_them(tmp_path, monkeypatc
     """The browser says nothing of a folder that is not there, and a desktop's picture was looked for below the test's own."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("RF_SCREENSHOTS", raising=False)
-    assert conftest.picture_path(tmp_path / "own", "crm.png") == str(tmp_path / "own" / "crm.png")
+    assert suite.picture_path(tmp_path / "own", "crm.png") == str(tmp_path / "own" / "crm.png")
     monkeypatch.setenv("RF_SCREENSHOTS", "docs/images")
-    assert conftest.picture_path(tmp_path / "own", "crm.png") == str(tmp_path / "docs/images/crm.png")
+    assert suite.picture_path(tmp_path / "own", "crm.png") == str(tmp_path / "docs/images/crm.png")
     assert (tmp_path / "docs/images").is_dir()
 
 
@@ -418,10 +418,10 @@ def test_images_of_an_iso_lack_what_that_iso_lacks(tmp_path, monkeypatch):
     image, row = tmp_path / "crm.qcow2", {"name": "crm-source", "recipes": "crm, shop", "state": "waiting"}
     manifest = {"payloads": [{"path": "/guests/crm.qcow2", "size": 3}], "artefacts": [row, {**row, "name": "more", "state": "included"}]}
     (tmp_path / "x.iso.json").write_text(json.dumps(manifest))
-    monkeypatch.setattr(conftest, "IMAGES", str(tmp_path))
-    monkeypatch.setattr(conftest, "ISO", str(tmp_path / "x.iso"))
+    monkeypatch.setattr(suite, "IMAGES", str(tmp_path))
+    monkeypatch.setattr(suite, "ISO", str(tmp_path / "x.iso"))
     image.write_bytes(b"one")
-    assert conftest.lacking_artefacts(None, "crm") == ["crm-source"]
+    assert suite.lacking_artefacts(None, "crm") == ["crm-source"]
     image.write_bytes(b"another")
-    assert conftest.lacking_artefacts(None, "crm") == []
-    assert conftest.lacking_artefacts(None, "shop") == []
+    assert suite.lacking_artefacts(None, "crm") == []
+    assert suite.lacking_artefacts(None, "shop") == []

@@ -6,11 +6,11 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import Site, until
 from richtfest_lab.benches.ha_maintenance import REPACK, TURN, equip, history, richtfest, wait_turn_passed
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

@@ -14,10 +14,10 @@ import threading
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.network.pki import Authority
 from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, HOST_SPACE, STATE, in_network, running_node
+from richtfest_lab.suite import LOGS
 
 controller = pytest.importorskip("aiosmtpd.controller", reason="needs python3-aiosmtpd")
 smtp = pytest.importorskip("aiosmtpd.smtp")

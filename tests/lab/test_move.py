@@ -11,13 +11,13 @@ import uuid
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter, uefi_counter
 from richtfest_lab.nodes import container_pair
 from richtfest_lab.nodes.container_pair import DATA_PATTERN, PATTERN, POOL, STATE, Pair, disk_path, guest_uuid
+from richtfest_lab.suite import LOGS
 
 DISK, DATA = disk_path("box"), disk_path("box", 1)
 FILES = ["box.disk2.qcow2", "box.qcow2"]

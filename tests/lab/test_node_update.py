@@ -11,11 +11,11 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import STATE, publish_command, running_node
 from richtfest_lab.nodes.container_pair import PROFILE, Pair
+from richtfest_lab.suite import LOGS
 
 MARK = "/etc/richtfest-before-update"
 FRONT = "front: {{switch_url: 'http://127.0.0.1:9/switch'}}"

@@ -12,7 +12,6 @@ import subprocess
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import dolibarr, tryton, web
 from richtfest_lab.clients.dav import Dav
@@ -25,6 +24,7 @@ from richtfest_lab.network.publisher import app_archive
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import in_network
 from richtfest_lab.page.browser import chromium
+from richtfest_lab.suite import LOGS
 
 CLOCK = itertools.count(1)
 INVITATION = """BEGIN:VCALENDAR

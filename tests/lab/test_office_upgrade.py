@@ -14,10 +14,10 @@ import pytest
 import test_drives
 import test_office
 
-from conftest import LOGS
 from richtfest_lab.benches.container import ENVIRONMENT, TOP, copy_tree, node_root, wait_for
 from richtfest_lab.guests.container import PROGRAMS
 from richtfest_lab.guests.domain import Domain
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

@@ -14,13 +14,13 @@ import subprocess
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network.pki import Authority
 from richtfest_lab.network.wireguard import use_wireguard_go
 from richtfest_lab.nodes.container_node import STATE, in_network
 from richtfest_lab.nodes.container_site import Site
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 ERP, PC, PORT, CLOSED = "10.20.0.20", "192.168.178.50", 1433, 1434

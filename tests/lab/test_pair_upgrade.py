@@ -8,13 +8,13 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import LAST_RELEASE, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter
 from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.pooled_site import MIB, SHARED, PooledSite, richtfest, state
 from richtfest_lab.nodes.release_site import interrupt_restore, resume_restore, unreadable
+from richtfest_lab.suite import LOGS
 
 RELEASE = LAST_RELEASE / "build/richtfest"
 pytestmark = [pytest.mark.long, pytest.mark.skipif(not RELEASE.exists(), reason="make release-iso has not run")]

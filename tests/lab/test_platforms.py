@@ -12,12 +12,12 @@ import pytest
 import test_import
 from test_import import BOTH, DISKS, TOP, apply_and_boot, boot, configure, files, overwrite, refused, richtfest
 
-from conftest import LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs import vma
 from richtfest_lab.nodes.container_node import POOL, STATE, running_node
 from richtfest_lab.nodes.pooled_site import add_xfs
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 prepared, node = test_import.prepared, test_import.node

@@ -12,7 +12,6 @@ import time
 import pytest
 from test_operations import SEEDS, SHRINK_SECONDS
 
-from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import until
 from richtfest_lab.benches.pool_bench import FILES, KINDS, PoolSite
@@ -22,6 +21,7 @@ from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT
 from richtfest_lab.operations import walk
 from richtfest_lab.operations.single_node import SingleNodeModel
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 OUTAGE_SECONDS = 200  # longer than NFS leases, SMB's echo timeout and iSCSI's default patience

@@ -7,7 +7,6 @@ import pytest
 import test_pools
 from test_operations import SEEDS
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, richtfest
@@ -17,6 +16,7 @@ from richtfest_lab.operations.cases import do, problems, refused
 from richtfest_lab.operations.commands import Command, await_boot
 from richtfest_lab.operations.model import Background
 from richtfest_lab.operations.site import VolumeSite
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

@@ -5,8 +5,8 @@ import json
 
 import pytest
 
-from conftest import published
 from richtfest_lab.guests import compose_sample
+from richtfest_lab.suite import published
 
 pytestmark = pytest.mark.long
 

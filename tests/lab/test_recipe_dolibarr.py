@@ -3,8 +3,8 @@
 
 import pytest
 
-from conftest import lacking_artefacts, published
 from richtfest_lab.clients.dolibarr import Dolibarr, Refused
+from richtfest_lab.suite import lacking_artefacts, published
 
 pytestmark = pytest.mark.long
 

@@ -9,10 +9,10 @@ import urllib.parse
 
 import pytest
 
-from conftest import lacking_artefacts, picture_path, published
 from richtfest_lab.clients import browser, dav, logins, web
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import lacking_artefacts, picture_path, published
 
 pytestmark = pytest.mark.long
 

@@ -8,11 +8,11 @@ import pathlib
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.nodes.container_node import CLIENTS, in_network, running_node
 from richtfest_lab.nodes.reports import passwords_in
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

@@ -5,9 +5,9 @@ import time
 
 import pytest
 
-from conftest import alone, picture_path
 from richtfest_lab.clients import rdp
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import alone, picture_path
 
 pytestmark = pytest.mark.long
 

@@ -3,10 +3,10 @@
 
 import pytest
 
-from conftest import picture_path, published
 from richtfest_lab.clients import browser, logins
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import picture_path, published
 
 pytestmark = pytest.mark.long
 

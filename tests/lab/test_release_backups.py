@@ -8,8 +8,8 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.nodes.container_node import POOL, running_node
+from richtfest_lab.suite import LOGS
 from tests.compat import stored
 
 pytestmark = [pytest.mark.core, pytest.mark.skipif(not os.path.exists("/dev/fuse"), reason="backups need /dev/fuse")]

@@ -11,12 +11,12 @@ import time
 import pytest
 import yaml
 
-from conftest import LOGS
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.container_site import Site
 from richtfest_lab.nodes.pooled_site import BULK, XFS_POOL, mount_bulk, richtfest, state
 from richtfest_lab.nodes.release_site import resume_restore
+from richtfest_lab.suite import LOGS
 from tests.compat import stored
 
 pytestmark = pytest.mark.core

@@ -10,7 +10,6 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import uefi_counter
@@ -27,6 +26,7 @@ from richtfest_lab.nodes.replicated_pair import (
     write,
 )
 from richtfest_lab.page import samples
+from richtfest_lab.suite import LOGS
 from test_web_page_contract import shapes
 
 MIB = 1 << 20

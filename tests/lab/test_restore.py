@@ -11,7 +11,6 @@ import signal
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter
@@ -19,6 +18,7 @@ from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.backup_node import send
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.restore_node import COPY, COPY_CREDENTIALS, FIRST, REPOSITORY, SECOND, RestoreNode
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 

@@ -16,7 +16,6 @@ import time
 from pathlib import Path
 
 import pytest
-from conftest import LOGS, ROOT
 from test_customer import lacks
 
 from demo import run
@@ -26,6 +25,7 @@ from richtfest_lab.clients.dav import Dav
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabError
 from richtfest_lab.inputs.keys import Key
+from richtfest_lab.suite import LOGS, ROOT
 
 pytestmark = pytest.mark.long
 

@@ -7,9 +7,9 @@ import os
 import pytest
 from test_platforms import BY_HAND
 
-from conftest import LOGS
 from richtfest_lab.nodes.backup_node import HALT
 from richtfest_lab.nodes.container_node import POOL, running_node
+from richtfest_lab.suite import LOGS
 
 SEED, ARTEFACTS = "/run/richtfest-seeds/web.iso", f"{POOL}/.web.artefacts.iso"
 DISK, NVRAM = f"{POOL}/web.qcow2", "/var/lib/libvirt/qemu/nvram/web_VARS.qcow2"

@@ -14,12 +14,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.errors import LabError
 from richtfest_lab.guests import recipe_lab
 from richtfest_lab.inputs import profile
 from richtfest_lab.nodes.node import SSH, Node
 from richtfest_lab.nodes.reports import is_news
+from richtfest_lab.suite import LOGS
 from richtfest_lab.vm.disks import Disk
 from richtfest_lab.vm.machine import Spec, forwards
 

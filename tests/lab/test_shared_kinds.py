@@ -11,11 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from test_ha import assert_one_history, assert_taken_over, has_snapshot
 
-from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import GUEST, until
 from richtfest_lab.benches.shared_bench import KINDS, SharedPair
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

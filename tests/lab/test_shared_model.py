@@ -7,11 +7,11 @@ import json
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.nodes.shared_site import SharedSite
 from richtfest_lab.operations import cases, walk
 from richtfest_lab.operations.shared_model import SharedModel
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 

@@ -11,7 +11,6 @@ import shutil
 import pytest
 import yaml
 
-from conftest import LOGS
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest, state
@@ -19,6 +18,7 @@ from richtfest_lab.nodes.shared_site import SharedSite, apply_edited
 from richtfest_lab.operations import cases
 from richtfest_lab.operations.cases import problems, refused, version
 from richtfest_lab.operations.commands import await_boot
+from richtfest_lab.suite import LOGS
 
 STALL_ROLLBACK = """cp /usr/bin/qemu-img /srv/qemu-img
 printf '%s\\n' '#!/bin/sh' 'case "$*" in *snapshot*-a*disk2*) touch /run/stalled; sleep 600;; esac' \\

@@ -8,10 +8,10 @@ import time
 import pytest
 from test_drives import SERVER, User, expire_bins
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.guests.data_disk import attach_disk
 from richtfest_lab.guests.domain import SHARED, Domain
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 OFFICE, DATA = {"name": "Office", "write": ["office"]}, {"name": "Data", "write": ["office"], "disk": 2}

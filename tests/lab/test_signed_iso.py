@@ -9,10 +9,10 @@ import subprocess
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.small_medium import xxh3
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.nodes.container_node import POOL, running_node
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 BUILT, IMAGE = "2030-02-01T00:00:00Z", "guests/spare.qcow2"

@@ -7,13 +7,13 @@ import os
 
 import pytest
 
-from conftest import LOGS
 from rehearsal_swarm import HOST, add_image, answers, guests, under_load
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import web
 from richtfest_lab.network.registry import registry
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import ADDRESS, STATE, running_node
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 NODE = "network: {guests: {subnet: 10.20.0.0/24}}\naccess: {tls: own}\n"

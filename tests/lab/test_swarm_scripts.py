@@ -10,7 +10,6 @@ import shutil
 
 import pytest
 
-from conftest import LOGS
 from rehearsal_swarm import guests
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.errors import LabMissing
@@ -19,6 +18,7 @@ from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.pki import Authority
 from richtfest_lab.network.registry import IMAGE, PORT, publish
 from richtfest_lab.nodes.container_node import CLIENTS, in_network
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 PASSWORD = "GeneratedPassword0123456789abcde"

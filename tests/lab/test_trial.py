@@ -5,8 +5,8 @@ import os
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.nodes.container_node import running_node
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 GUEST = "guests: [{name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, settings: {health: running}}]\n"

@@ -3,11 +3,11 @@
 
 import pytest
 
-from conftest import KEPT, picture_path
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes import drill, kept
 from richtfest_lab.page.browser import chromium
 from richtfest_lab.page.machine import running_node
+from richtfest_lab.suite import KEPT, picture_path
 from richtfest_lab.vm.disks import Disk
 
 pytestmark = pytest.mark.long

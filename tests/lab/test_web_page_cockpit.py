@@ -5,12 +5,12 @@ import os
 
 import pytest
 
-from conftest import LOGS, picture_path
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import ADDRESS, STATE, in_network
 from richtfest_lab.page.browser import chromium
 from richtfest_lab.page.container import PASSWORD, URL, USER, page_node, session
+from richtfest_lab.suite import LOGS, picture_path
 
 pytestmark = pytest.mark.long
 

@@ -7,11 +7,11 @@ import re
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_pair import Pair
 from richtfest_lab.page import samples
 from richtfest_lab.page.container import PAGE, TOP, page_node
+from richtfest_lab.suite import LOGS
 
 # A container has no disks, web application or updates, and its backups are too small for progress events.
 NOT_IN_A_CONTAINER = re.compile(r"status\.(smart\[|storage\.joining\[|updates\.(succeeded|installed)|"

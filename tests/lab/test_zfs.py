@@ -10,7 +10,6 @@ import pytest
 import test_pool_kinds as operations
 from test_operations import SEEDS
 
-from conftest import LOGS, Lab
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.inputs.zfs_module import compiled_module, kernel_update
@@ -20,6 +19,7 @@ from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.nodes.zfs_machine import ZfsSite
 from richtfest_lab.operations import walk
 from richtfest_lab.operations.single_node import SingleNodeModel
+from richtfest_lab.suite import LOGS, Lab
 from richtfest_lab.vm.machine import free_port
 from richtfest_lab.vm.tpm import Tpm
 

@@ -8,7 +8,6 @@ import subprocess
 import pytest
 from test_pool_disks import MARK, MOUNT, Node
 
-from conftest import LOGS
 from richtfest_lab.benches.container import TOP
 from richtfest_lab.benches.ha_bench import until
 from richtfest_lab.benches.installation import KILLED, SIZE
@@ -16,6 +15,7 @@ from richtfest_lab.benches.workbench import file_arguments
 from richtfest_lab.faults.powered import QEMU, bench_with
 from richtfest_lab.inputs.zfs_module import beside_node_root, compiled_module
 from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.suite import LOGS
 from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = pytest.mark.long
