@@ -20,7 +20,8 @@ static int install(const char *root, const char *channel, const json_t *entry, r
         return 0;
     if (rf_make_dirs(directory, 0700, err) < 0 || rf_write_file(path, secret, strlen(secret), 0600, err) < 0)
         return -1;
-    return rf_config_file_set(root, mark, login, 0600, err);
+    rf_append(&path, RF_ALERT_ACCOUNT);
+    return rf_remove_file(path, err) < 0 ? -1 : rf_config_file_set(root, mark, login, 0600, err);
 }
 
 int rf_alert_secrets_install(const char *root, const json_t *bundle, rf_error **err)

@@ -10,6 +10,8 @@
 
 /* Outside the encrypted volume, so that a node can report that its disks are locked. */
 #define RF_ALERT_SECRETS RF_STATE_DIR "/alerts"
+/* After a secret's file name: the server and user that it is for. Storing the secret removes this file. */
+#define RF_ALERT_ACCOUNT ".account"
 
 /* Stores the bundle's secrets that this node lacks, and those of each new login. Repeatable. */
 int rf_alert_secrets_install(const char *root, const json_t *bundle, rf_error **err);

@@ -35,6 +35,25 @@ static bool needs_secret(const rf_profile *profile, const char *name)
     return webhook_named(profile, name) || (strcmp(name, RF_ALERT_EMAIL) == 0 && profile->monitoring.email.user);
 }
 
+/* A changed profile must not send the password to another server. One that came from an earlier release or from the
+ * cluster is bound at the next monitoring run. */
+static int bind_password(const char *root, const rf_profile *profile, bool replace, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s" RF_ALERT_SECRETS "/" RF_ALERT_EMAIL RF_ALERT_ACCOUNT, root);
+    rf_autofree char *host = rf_url_host(profile->monitoring.email.server ?: ""), *bound = rf_read_line(path);
+    char *port = strrchr(host, ':');
+    if (port && !strchr(port, ']'))
+        *port = '\0';
+    rf_autofree char *account = rf_format("'%s' at %s", profile->monitoring.email.user, host);
+    if (replace)
+        return rf_write_file(path, account, strlen(account), 0600, err);
+    if (!bound) /* a full disk must not stop the alert about it */
+        rf_write_file(path, account, strlen(account), 0600, NULL);
+    if (!bound || strcasecmp(bound, account) == 0)
+        return 0;
+    return rf_fail(err, RF_FAILED, "the stored password is for %s; run 'sudo richtfest alerts login email'", bound);
+}
+
 int rf_channel_login(const char *root, const rf_profile *profile, const char *name, const char *secret, rf_error **err)
 {
     if (!needs_secret(profile, name)) /* without the name, which may be a URL given by mistake */
@@ -47,7 +66,9 @@ int rf_channel_login(const char *root, const rf_profile *profile, const char *na
     if (wrong)
         return rf_fail(err, RF_USAGE, "nothing was stored: %s", wrong);
     rf_autofree char *directory = rf_format("%s" RF_ALERT_SECRETS, root), *path = rf_format("%s/%s", directory, name);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, secret, strlen(secret), 0600, err);
+    if (rf_make_dirs(directory, 0700, err) < 0 || rf_write_file(path, secret, strlen(secret), 0600, err) < 0)
+        return -1;
+    return webhook_named(profile, name) ? 0 : bind_password(root, profile, true, err);
 }
 
 static int read_secret(const char *root, const rf_profile *profile, const char *name, char **ret_secret, rf_error **err)
@@ -58,6 +79,8 @@ static int read_secret(const char *root, const rf_profile *profile, const char *
     if (!rf_exists(path))
         return rf_fail(err, RF_FAILED, "no %s is stored; run 'sudo richtfest alerts login %s'",
                        webhook_named(profile, name) ? "URL" : "password", name);
+    if (!webhook_named(profile, name) && bind_password(root, profile, false, err) < 0)
+        return -1;
     return rf_read_file(path, SECRET_MAX, ret_secret, NULL, err);
 }
 
