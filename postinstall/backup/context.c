@@ -2,6 +2,7 @@
 #include "postinstall/backup/context.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
 #include "base/core/units.h"
@@ -36,7 +37,7 @@ int rf_backup_configured(const rf_node_model *model, rf_error **err)
 {
     if (model->profile->backup.repository)
         return rf_private_there(model->root, err);
-    return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup` section; see docs/how-to/backup.md");
+    return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup` section; see " RF_DOCS "/how-to/backup.md");
 }
 
 int rf_backup_prepare(struct rf_backup *backup, rf_error **err)

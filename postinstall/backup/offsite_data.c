@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/backup/offsite_data.h"
 
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/run/argv.h"
 #include "postinstall/backup/integrity.h"
@@ -14,7 +15,7 @@
 #include <time.h>
 
 #define FILES RF_BACKUP_STATE "/copy-files.json"
-#define REMEDY "see docs/how-to/backup.md#repair-the-copy"
+#define REMEDY "see " RF_DOCS "/how-to/backup.md#repair-the-copy"
 
 enum { DAY = 24 * 3600 };
 

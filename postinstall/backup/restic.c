@@ -2,6 +2,7 @@
 #include "postinstall/backup/restic.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/run/command.h"
@@ -18,12 +19,12 @@ enum { EXIT_NO_REPOSITORY = 10, EXIT_PASSWORD = 12, EXIT_NOT_STARTED = 127 };
 enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60, SPARE_THREADS = 3 };
 
 #define RETRYING "retrying after"
-#define DAMAGED RF_RESTIC_DAMAGED "; use another backup, and see docs/how-to/backup.md#repair-a-repository"
+#define DAMAGED RF_RESTIC_DAMAGED "; use another backup, and see " RF_DOCS "/how-to/backup.md#repair-a-repository"
 #define FULL "the repository is full; free space there or remove old backups"
 #define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
 #define SFTP                                                                                                           \
     "cannot log in by SFTP; check the server, the key that 'richtfest backup login' prints, and whether the "          \
-    "server's host key has changed (docs/how-to/office.md#back-up-to-a-nas)"
+    "server's host key has changed (" RF_DOCS "/how-to/office.md#back-up-to-a-nas)"
 #define UNREACHABLE "the repository is unreachable; check its server and the network"
 
 struct list {

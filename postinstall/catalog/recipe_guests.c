@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The guests of a profile against each other, as far as only their recipes can tell. */
 #include "base/core/address.h"
+#include "base/core/installed.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/catalog/recipe_read.h"
@@ -52,7 +53,7 @@ static void check_directory(const struct rf_guest_set *all, size_t index)
                                        : rf_strdup("remove this key");
         rf_profile_problem_key(all->profile, all->problems, path,
                                "'%s' cannot join a domain automatically; %s, and join the domain in the guest "
-                               "(docs/how-to/office.md)",
+                               "(" RF_DOCS "/how-to/office.md)",
                                recipe->name, remedy);
     } else if (recipe->wants_directory == RF_DIRECTORY_NONE)
         rf_profile_problem_key(all->profile, all->problems, path,

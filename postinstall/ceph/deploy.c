@@ -2,6 +2,7 @@
 #include "postinstall/ceph/deploy.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/units.h"
 #include "base/tools/pool_mount.h"
 #include "postinstall/ceph/maintain.h"
@@ -140,7 +141,7 @@ static int refuse_rename(const struct rf_ceph *ceph, rf_error **err)
         if (rf_ceph_is_own(record) && strcmp(name, ceph->pool->name) != 0)
             return rf_fail(err, RF_FAILED,
                            "the nodes' Ceph belongs to pool %s, which cannot be renamed; restore that name, or remove "
-                           "the pool (docs/how-to/ceph.md)",
+                           "the pool (" RF_DOCS "/how-to/ceph.md)",
                            name);
     }
     return 0;

@@ -2,9 +2,10 @@
 /* One OSD on each device in RF_POOL_OSDS. Everything about an OSD is on its device. All functions are repeatable. */
 #pragma once
 
+#include "base/core/installed.h"
 #include "postinstall/ceph/context.h"
 
-#define RF_CEPH_WIPE "to rebuild it from the other nodes, wipe that disk (docs/how-to/ceph.md#replace-a-disk)"
+#define RF_CEPH_WIPE "to rebuild it from the other nodes, wipe that disk (" RF_DOCS "/how-to/ceph.md#replace-a-disk)"
 
 /* Starts the existing OSDs, which needs no quorum; with `create`, also the new ones. One failure stops no other OSD. */
 int rf_ceph_start_osds(const struct rf_ceph *ceph, bool create, rf_error **err);

@@ -2,6 +2,7 @@
 #include "postinstall/guest/damage.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/bitmap.h"
@@ -17,7 +18,7 @@
 #include <sys/xattr.h>
 
 #define MARK "user.richtfest.damaged"
-#define REMEDY "docs/reference/operations.md#damaged-disks"
+#define REMEDY RF_DOCS "/reference/operations.md#damaged-disks"
 
 enum { CHECK_SECONDS = 3600, ONLY_LEAKS = 3 /* exit status of `qemu-img check`, normal after a crash */ };
 

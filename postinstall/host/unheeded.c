@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/host/unheeded.h"
 
+#include "base/core/installed.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
@@ -14,7 +15,7 @@ static void add_bridge(const rf_node_model *model, const json_t *facts, char **t
     if (json_is_true(json_object_get(uplink, "bridge")) && !rf_bridge_uplink(model->profile))
         rf_append(text,
                   "%snetwork.bridges: the bridge over the uplink is not removed, because a mistake would disconnect "
-                  "the node; add it to the profile again, or remove it manually (docs/how-to/bridge-guests.md)",
+                  "the node; add it to the profile again, or remove it manually (" RF_DOCS "/how-to/bridge-guests.md)",
                   *text ? "\n" : "");
 }
 

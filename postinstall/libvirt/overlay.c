@@ -2,6 +2,7 @@
 #include "postinstall/libvirt/overlay.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
@@ -17,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define REMEDY "see docs/how-to/snapshots-and-exports.md#external-snapshots"
+#define REMEDY "see " RF_DOCS "/how-to/snapshots-and-exports.md#external-snapshots"
 
 /* Cockpit takes external snapshots if all disks are files and none asks for internal ones. */
 bool rf_overlay_prevent_in(xmlNode *domain)
@@ -161,7 +162,7 @@ int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_e
     rf_disk_deletion_note(model, name, files);
     return rf_fail(err, RF_FAILED,
                    "%s runs on the deleted or replaced file %s, whose data is lost when it stops; if you renamed that "
-                   "file, rename it back; otherwise run 'richtfest backup run %s' now, and see "
-                   "docs/reference/operations.md#damaged-disks",
+                   "file, rename it back; otherwise run 'richtfest backup run %s' now, and see " RF_DOCS
+                   "/reference/operations.md#damaged-disks",
                    name, list, name);
 }

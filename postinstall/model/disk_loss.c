@@ -2,6 +2,7 @@
 #include "postinstall/model/disk_loss.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "postinstall/model/cluster.h"
 #include "postinstall/model/disks.h"
@@ -174,6 +175,7 @@ const char *rf_disk_loss_advice(const struct rf_node_guest *guest)
     }
     return guest->asked->replicate.to ||
                    json_object_get(rf_cluster_guest(guest->node->cluster, guest->asked->name), "standby")
-               ? "; its copy on the standby is probably the newest data, see docs/reference/operations.md#damaged-disks"
+               ? "; its copy on the standby is probably the newest data, see " RF_DOCS
+                 "/reference/operations.md#damaged-disks"
                : "";
 }

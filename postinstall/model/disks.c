@@ -2,6 +2,7 @@
 #include "postinstall/model/disks.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/paths.h"
 #include "postinstall/model/location.h"
 #include "postinstall/storage/image.h"
@@ -117,7 +118,7 @@ int rf_node_require_images(const rf_node_model *model, const char *name, rf_erro
     for (size_t i = 0; i < disks.count; i++)
         if (!rf_exists(disks.items[i].image))
             return rf_fail(err, RF_FAILED,
-                           "the disk %s of %s is missing; %s see docs/reference/operations.md#damaged-disks",
+                           "the disk %s of %s is missing; %s see " RF_DOCS "/reference/operations.md#damaged-disks",
                            disks.items[i].image, name,
                            i ? "if it is new in the profile, run 'richtfest apply --node'; otherwise"
                              : "restore a backup, import an export or");

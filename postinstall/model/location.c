@@ -2,6 +2,7 @@
 #include "postinstall/model/location.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
@@ -75,8 +76,8 @@ static int refuse_damaged(const char *root, const char *name, rf_error **err)
 {
     rf_autofree char *path = record_path(root, name);
     return rf_fail(err, RF_FAILED,
-                   "cannot read %s, which says where the disks of %s are; see "
-                   "docs/reference/operations.md#pools",
+                   "cannot read %s, which says where the disks of %s are; see " RF_DOCS
+                   "/reference/operations.md#pools",
                    path, name);
 }
 

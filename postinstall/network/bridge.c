@@ -4,6 +4,7 @@
 
 #include "base/core/digest.h"
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
@@ -272,7 +273,7 @@ static int refuse_uplink(const struct rf_node_bridge *bridge, rf_error **err)
         return rf_fail(err, RF_BAD_MACHINE,
                        "bridge %s over the uplink can only be created during installation, because a mistake would "
                        "disconnect the node; nothing was changed. To create it manually from the provider's console, "
-                       "see docs/how-to/bridge-guests.md",
+                       "see " RF_DOCS "/how-to/bridge-guests.md",
                        bridge->asked->name);
     return rf_fail(err, RF_FAILED, "bridge %s is missing, or NIC %s is not attached to it (see: networkctl status %s)",
                    bridge->asked->name, bridge->node->uplink_mac, bridge->device);

@@ -2,6 +2,7 @@
 #include "postinstall/network/stand_in.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
@@ -192,7 +193,7 @@ static int refuse(const rf_node_model *node, const char *named, const char *seve
     if (several)
         return rf_fail(err, RF_FAILED,
                        LOST ", and several other NICs have a carrier: %s; disconnect all cables except the uplink's, "
-                            "or specify the correct NIC: docs/how-to/replace-hardware.md",
+                            "or specify the correct NIC: " RF_DOCS "/how-to/replace-hardware.md",
                        named, several);
     return rf_fail(err, RF_FAILED,
                    LOST ", and no fallback NIC has a carrier (available NICs: %s; USB NICs and those of guest bridges "

@@ -3,6 +3,7 @@
 
 #include "base/core/config_file.h"
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
@@ -140,11 +141,12 @@ static int check_card(const rf_node_model *model, const char *wanted, bool bridg
             "network.uplink.match.mac: no NIC has the MAC address %s; available NICs: %s. The uplink was not changed",
             wanted, all);
     if (bridged && moves_to(model, wanted))
-        return rf_fail(err, RF_BAD_MACHINE,
-                       "network.uplink.match.mac: %s (%s) is not the node's current uplink NIC, and switching could "
-                       "disconnect the node; nothing was changed. To switch manually from the provider's console, see "
-                       "docs/how-to/replace-hardware.md",
-                       wanted, card);
+        return rf_fail(
+            err, RF_BAD_MACHINE,
+            "network.uplink.match.mac: %s (%s) is not the node's current uplink NIC, and switching could "
+            "disconnect the node; nothing was changed. To switch manually from the provider's console, see " RF_DOCS
+            "/how-to/replace-hardware.md",
+            wanted, card);
     return 0;
 }
 

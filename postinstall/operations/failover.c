@@ -2,6 +2,7 @@
 #include "postinstall/operations/failover.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/conflict.h"
@@ -106,9 +107,10 @@ static char *backup_off_site(const struct rf_backup *backup, const struct rf_ser
         (first && !rf_version_newer(rf_version_of(newest), rf_version_of(first))))
         return NULL;
     rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
-    return rf_format("backup %.8s of %s is newer than the copy, and can be restored only from the off-site copy (see "
-                     "docs/how-to/backup.md#keep-an-off-site-copy)",
-                     rf_json_string(newest, "id"), date);
+    return rf_format(
+        "backup %.8s of %s is newer than the copy, and can be restored only from the off-site copy (see " RF_DOCS
+        "/how-to/backup.md#keep-an-off-site-copy)",
+        rf_json_string(newest, "id"), date);
 }
 
 char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point, bool if_unsure)

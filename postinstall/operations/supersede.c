@@ -2,6 +2,7 @@
 #include "postinstall/operations/supersede.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/offsite.h"
@@ -200,13 +201,14 @@ static char *newer_backup(struct rf_step_env *env, const struct rf_node_guest *g
     rf_autojson json_t *copied = has_copy ? rf_offsite_snapshots(&backup, NULL) : NULL;
     return newer
                ?: describe_newer(guest, supersession, copied,
-                                 "it is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)");
+                                 "it is only in the off-site copy (see " RF_DOCS
+                                 "/how-to/backup.md#keep-an-off-site-copy)");
 }
 
 static char *describe_unpublished(const char *pool, const char *name)
 {
-    return rf_format("pool %s may have newer disks of %s (see docs/how-to/pools.md#without-an-owner-record)", pool,
-                     name);
+    return rf_format("pool %s may have newer disks of %s (see " RF_DOCS "/how-to/pools.md#without-an-owner-record)",
+                     pool, name);
 }
 
 /* The node may have been lost after a move into a pool, but before the cluster recorded it. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/operations/upgrade_release.h"
 
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/version.h"
 #include "base/http/release_feed.h"
@@ -123,7 +124,7 @@ static json_t *warn_if_vulnerable(const struct rf_node_guest *guest, const char 
     const char *result = rf_version_compare(offered, installed) > 0 ? offered : installed;
     if (fixed_in && rf_version_compare(result, fixed_in) < 0)
         *ret_caveat = rf_format("version %s has known vulnerabilities; install %s or later with --release "
-                                "(docs/how-to/keep-guests-current.md)",
+                                "(" RF_DOCS "/how-to/keep-guests-current.md)",
                                 result, fixed_in);
     return release;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/replication/inquiry.h"
 
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/libvirt/pool.h"
@@ -111,8 +112,8 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
 static int refuse_removal(const char *node, const char *name, const char *cause, rf_error **err)
 {
     return rf_fail(err, RF_BAD_MACHINE,
-                   "%s may have the only copy of %s, %s; to return to that copy, see "
-                   "docs/how-to/replication.md#a-guest-that-was-deleted-or-created-again; to give it up, add "
+                   "%s may have the only copy of %s, %s; to return to that copy, see " RF_DOCS
+                   "/how-to/replication.md#a-guest-that-was-deleted-or-created-again; to give it up, add "
                    "--abandon-guests",
                    node, name, cause);
 }

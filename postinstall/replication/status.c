@@ -2,6 +2,7 @@
 #include "postinstall/replication/status.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/model/bridges.h"
@@ -107,8 +108,8 @@ static char *dependency(const json_t *paths)
     for (size_t i = 0; i < json_array_size(paths); i++) {
         rf_autofree char *backup = rf_restoring_image(json_string_value(json_array_get(paths, i)));
         if (backup)
-            return rf_format(" (before backup %.8s expires, because a live restore had not finished; see "
-                             "docs/how-to/restore.md#complete-the-disks-of-an-unfinished-live-restore)",
+            return rf_format(" (before backup %.8s expires, because a live restore had not finished; see " RF_DOCS
+                             "/how-to/restore.md#complete-the-disks-of-an-unfinished-live-restore)",
                              backup);
     }
     return rf_strdup("");
@@ -160,8 +161,8 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
     const struct rf_lineage lineage = rf_lineage_of(guest);
     if (point && *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id))
         add_problem(problems, FAILS, name, "/lineage",
-                    "%s has another disk now, and this node keeps the copy of its former one; see "
-                    "docs/how-to/replication.md to return to that copy or to overwrite it",
+                    "%s has another disk now, and this node keeps the copy of its former one; see " RF_DOCS
+                    "/how-to/replication.md to return to that copy or to overwrite it",
                     name);
     /* The heir of a lost guest has sent nothing, so only the standby knows the copy. */
     if (role == RF_COPY_NONE || (role == RF_COPY_SOURCE && rf_guest_placement(guest) == RF_GUEST_LOST))

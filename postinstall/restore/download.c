@@ -2,6 +2,7 @@
 #include "postinstall/restore/download.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/live.h"
@@ -95,8 +96,8 @@ static int unreadable(struct download *self, const char *what, rf_error **err)
         return rf_wrap(err, "cannot read %s", what);
     rf_survey_note_damage(self->backup->model, NULL);
     return rf_fail(err, RF_FAILED,
-                   "cannot read %s: the backup is damaged or incomplete; " RF_OTHER_BACKUP
-                   ", and see docs/how-to/backup.md#repair-a-repository",
+                   "cannot read %s: the backup is damaged or incomplete; " RF_OTHER_BACKUP ", and see " RF_DOCS
+                   "/how-to/backup.md#repair-a-repository",
                    what);
 }
 

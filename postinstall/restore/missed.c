@@ -2,6 +2,7 @@
 #include "postinstall/restore/missed.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/offsite.h"
@@ -40,7 +41,7 @@ static int check_copy(const struct rf_backup *backup, const struct rf_node_guest
     if (rf_snapshot_find(backup->snapshots, rf_json_string(newest, "original")))
         return 0;
     return refuse_newer(guest->asked->name, chosen, newest,
-                        "is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)", err);
+                        "is only in the off-site copy (see " RF_DOCS "/how-to/backup.md#keep-an-off-site-copy)", err);
 }
 
 static int refuse_misdated(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *findings,
@@ -70,8 +71,8 @@ static int refuse_unreadable(const json_t *findings, const json_t *chosen, rf_er
 {
     const char *id = json_string_value(json_array_get(json_object_get(findings, "unreadable"), 0));
     return id ? rf_fail(err, RF_FAILED,
-                        "the file snapshots/%s of the repository is corrupt, and may be a newer backup (see "
-                        "docs/how-to/backup.md#repair-a-repository); --at %.8s selects the newest readable one",
+                        "the file snapshots/%s of the repository is corrupt, and may be a newer backup (see " RF_DOCS
+                        "/how-to/backup.md#repair-a-repository); --at %.8s selects the newest readable one",
                         id, rf_json_string(chosen, "id"))
               : 0;
 }

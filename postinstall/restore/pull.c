@@ -2,6 +2,7 @@
 #include "postinstall/restore/pull.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
@@ -151,7 +152,7 @@ static void report_loss(struct restore *restore)
     }
     if (!text)
         return;
-    rf_append(&text, "%s; see docs/how-to/restore.md#start-the-guest-at-once",
+    rf_append(&text, "%s; see " RF_DOCS "/how-to/restore.md#start-the-guest-at-once",
               json_array_size(lost) > RANGES_NAMED ? " and more" : "");
     json_object_set(restore->status, "lost", lost);
     report(restore, text, NULL);

@@ -2,6 +2,7 @@
 #include "postinstall/sharing/follow.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/update.h"
@@ -117,8 +118,8 @@ int rf_sharing_require_leader(const rf_node_model *model, const char *name, cons
     if (!cluster || can_distribute(cluster, answers))
         return cluster ? 0 : -1;
     return rf_fail(
-        err, RF_FAILED, "%s is unchanged: %s, so a failover would miss the change; see docs/how-to/cluster.md", name,
-        cluster->leader == cluster->self ? "no other member answers" : "the cluster's leader does not answer");
+        err, RF_FAILED, "%s is unchanged: %s, so a failover would miss the change; see " RF_DOCS "/how-to/cluster.md",
+        name, cluster->leader == cluster->self ? "no other member answers" : "the cluster's leader does not answer");
 }
 
 int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err)

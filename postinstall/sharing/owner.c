@@ -2,6 +2,7 @@
 #include "postinstall/sharing/owner.h"
 
 #include "base/core/config_file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/pacemaker_state.h"
 #include "postinstall/libvirt/definition.h"
@@ -72,7 +73,8 @@ json_t *rf_owner_load(const char *name, const char *guest, rf_error **err)
     if (is_valid(pool, guest, record))
         return RF_STEAL(record);
     rf_fail(err, RF_FAILED,
-            "the owner record of %s in pool %s is damaged; see docs/reference/operations.md#shared-pools", guest, name);
+            "the owner record of %s in pool %s is damaged; see " RF_DOCS "/reference/operations.md#shared-pools", guest,
+            name);
     return NULL;
 }
 
@@ -83,7 +85,7 @@ json_t *rf_owner_load_complete(const char *pool, const char *guest, rf_error **e
         return RF_STEAL(record);
     rf_fail(err, RF_FAILED,
             "pool %s lists no current disks of %s; its node may have been replacing or moving them; if that node is "
-            "lost, see docs/how-to/pools.md#without-an-owner-record",
+            "lost, see " RF_DOCS "/how-to/pools.md#without-an-owner-record",
             pool, guest);
     return NULL;
 }
@@ -125,10 +127,11 @@ int rf_owner_is_self(const char *guest, rf_error **err)
 
 static int refuse_taken(const json_t *record, const char *guest, rf_error **err)
 {
-    return rf_fail(err, RF_FAILED,
-                   "node %s has taken over the disks of %s; run 'richtfest cluster sync', and if that fails, see "
-                   "docs/reference/operations.md#shared-pools",
-                   rf_pool_text(record, "node"), guest);
+    return rf_fail(
+        err, RF_FAILED,
+        "node %s has taken over the disks of %s; run 'richtfest cluster sync', and if that fails, see " RF_DOCS
+        "/reference/operations.md#shared-pools",
+        rf_pool_text(record, "node"), guest);
 }
 
 int rf_owner_refuse_other(const char *name, const char *guest, rf_error **err)
@@ -216,7 +219,7 @@ static int explain_missing(const json_t *pool, const char *image, rf_error **err
 {
     if (!rf_pool_available("", rf_pool_text(pool, "name")) || rf_exists(image))
         return -1;
-    return rf_wrap(err, "a disk is missing (put it back, or see docs/how-to/pools.md#without-an-owner-record)");
+    return rf_wrap(err, "a disk is missing (put it back, or see " RF_DOCS "/how-to/pools.md#without-an-owner-record)");
 }
 
 static int await_images(const json_t *pool, const json_t *record, rf_error **err)

@@ -2,6 +2,7 @@
 #include "postinstall/storage/pool.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/lock.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
@@ -94,7 +95,8 @@ int rf_pool_check_token(const json_t *pool, const char *found, rf_error **err)
     if (!*found)
         return rf_fail(err, RF_FAILED,
                        "the storage on %s no longer holds this pool, and it is not created empty; repair the "
-                       "server or its token (docs/reference/operations.md#pools), or run 'richtfest pool forget %s' if "
+                       "server or its token (" RF_DOCS
+                       "/reference/operations.md#pools), or run 'richtfest pool forget %s' if "
                        "the data is lost",
                        rf_pool_text(pool, "server"), name);
     if (strcmp(found, rf_pool_text(pool, "token")) != 0)

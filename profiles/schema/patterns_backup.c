@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "profiles/schema/patterns_backup.h"
 
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "profiles/schema/patterns_cluster.h"
 
@@ -165,7 +166,7 @@ static char *deprecated_repository(const char *text)
     rf_autofree char *path = clean_path(at.path);
     if (strncmp(text, "//", 2) == 0)
         return rf_strdup("a path that starts with \"//\" is a directory on the node, not a network share; for a NAS, "
-                         "use `sftp:USER@HOST:PATH` (see docs/how-to/office.md)");
+                         "use `sftp:USER@HOST:PATH` (see " RF_DOCS "/how-to/office.md)");
     if (at.kind == SFTP && !at.url && *at.host == '[')
         return rf_format("restic takes an IPv6 address only in a URL; write \"sftp://%.*s/%s\"",
                          (int)(at.host - at.user) + at.host_length, at.user, at.path);

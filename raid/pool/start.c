@@ -2,6 +2,7 @@
 #include "raid/pool/start.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
@@ -132,7 +133,7 @@ static int assemble(struct rf_step_env *env, const struct rf_pool *pool, const s
     if (rf_array_start(env, array, &state, err) == 0)
         return rf_wait_devices(env, RF_ARGV(array->device), err);
     rf_run_argv(env->runner, RF_ARGV("mdadm", "--stop", array->device), NULL);
-    return rf_wrap(err, "cannot start array %s (see docs/how-to/pools.md#a-pool-does-not-start)", array->name);
+    return rf_wrap(err, "cannot start array %s (see " RF_DOCS "/how-to/pools.md#a-pool-does-not-start)", array->name);
 }
 
 /* Returns the device with the file system, borrowed; or NULL. */

@@ -2,6 +2,7 @@
 #include "raid/pool/zfs.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/paths.h"
 #include "base/run/argv.h"
 #include "base/tools/pool_mount.h"
@@ -70,7 +71,7 @@ int rf_zfs_mount(struct rf_step_env *env, const char *pool, const rf_layout *lay
         rf_argv_list(&argv, RF_ARGV("-d", rf_separate_device(&layout->disks[i])));
     rf_argv_add(&argv, layout->images.group);
     if (!imported && rf_argv_run(env->runner, &argv, RF_PATIENT_SECONDS, err) < 0)
-        return rf_wrap(err, "cannot import it (see docs/how-to/pools.md#a-pool-does-not-start)");
+        return rf_wrap(err, "cannot import it (see " RF_DOCS "/how-to/pools.md#a-pool-does-not-start)");
     if (rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", scrub), err) < 0)
         return -1;
     return rf_pool_mount(env->runner, pool, "zfs", "noatime", layout->images.group, NULL, err);
