@@ -116,7 +116,6 @@ lab: deps
 	-$(MAKE) release-iso
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
 	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
-	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/network/test_sites.py
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/lab
 
 ## make release-iso   the ISOs of earlier releases, from git history; the upgrade tests need them (RELEASE=COMMIT: only one)

@@ -58,11 +58,16 @@ static bool network_done(const rf_node_model *model, const json_t *facts)
     return xml && is_true(network, "active") && is_true(network, "autostart") && rf_network_same(model, xml);
 }
 
-static void add_admins(const rf_node_model *model, const json_t *facts, rf_plan *plan)
+/* Either those who have their password already, or the others. Returns how many. */
+static size_t add_admins(const rf_node_model *model, const json_t *facts, bool established, rf_plan *plan)
 {
+    size_t count = 0;
     for (size_t i = 0; i < model->admins_count; i++) {
         const struct rf_node_admin *admin = &model->admins[i];
         const json_t *known = json_object_get(json_object_get(facts, "admins"), admin->asked->name);
+        if ((is_true(known, "handed_over") && is_true(known, "ours")) != established)
+            continue;
+        count++;
         rf_autofree char *id = rf_format("admin/%s", admin->asked->name);
         rf_autofree char *keys = rf_admin_keys(admin->asked);
         struct rf_step *step =
@@ -70,6 +75,7 @@ static void add_admins(const rf_node_model *model, const json_t *facts, rf_plan 
                         admin->asked->name, admin->asked->ssh_keys_count, admin->asked->ssh_keys_count == 1 ? "" : "s");
         step->done = same_digest(json_object_get(known, "keys"), keys);
     }
+    return count;
 }
 
 static void add_passwords(const rf_node_model *model, const json_t *facts, rf_plan *plan)
@@ -295,10 +301,15 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     struct rf_step *step =
         rf_plan_add(plan, &rf_step_sshd, model, RF_PHASE_NODE, "sshd", "Restrict SSH logins to the admins' keys");
     step->done = same_digest(json_object_get(json_object_get(facts, "files"), RF_SSHD_CONFIG), sshd);
-    add_admins(model, facts, plan);
+    /* Removed admins are locked before other steps can fail, unless nobody else could log in yet. */
+    const bool someone_stays = add_admins(model, facts, true, plan) > 0;
+    if (someone_stays)
+        add_admins_old(model, facts, plan);
+    add_admins(model, facts, false, plan);
     rf_restrictions_plan_add(model, facts, plan);
     add_passwords(model, facts, plan);
-    add_admins_old(model, facts, plan);
+    if (!someone_stays)
+        add_admins_old(model, facts, plan);
     add_http_proxy(model, facts, plan);
     if (is_true(facts, "locked")) { /* people get in, with what `sudo richtfest unlock` takes */
         add_host(model, facts, plan);

@@ -44,3 +44,8 @@
 #define RF_TRIAL_GOOD RF_RUN_DIR "/trial-good"              /* boot counting has ended */
 #define RF_MEDIUM_DIR "/run/initramfs/live"                 /* where the initrd mounts the medium */
 #define RF_MEDIUM_MANIFEST RF_MEDIUM_DIR "/richtfest/manifest.json"
+
+/* In the state directory: the audit log, whose older part ends in ".1", and the link after its last entry, which
+ * reveals a truncated log. */
+#define RF_AUDIT_FILE "/audit.jsonl"
+#define RF_AUDIT_HEAD "/audit.head"

@@ -134,9 +134,25 @@ static char *kernel_arguments(const char *iso, const struct rf_isofile *file)
     return rf_envblk_get(block, file->size, RF_ARGUMENTS_VARIABLE);
 }
 
+static json_t *signature_summary(const char *iso, const struct rf_isofile *manifest, const struct rf_isofile *file)
+{
+    rf_autofree char *text = NULL, *signature = NULL, *key = NULL;
+    rf_autoerror rf_error *error = NULL;
+    if (!file->offset)
+        return json_pack("{s:s}", "state", "none");
+    if (rf_isofile_read(iso, manifest, RF_MANIFEST_MAX, &text, &error) < 0 ||
+        rf_isofile_read(iso, file, RF_SIGNATURE_MAX, &signature, &error) < 0 ||
+        !(key = rf_signers_identify(&rf_signed_iso, text, signature, &error)))
+        return damage(error);
+    return json_pack("{s:s,s:s}", "state", "signed", "key", key);
+}
+
 int rf_image_inspect_json(const struct rf_inspect_options *options, json_t **ret_json, rf_error **err)
 {
-    struct rf_isofile files[] = {{.path = RF_MEDIUM_MANIFEST_FILE}, {.path = RF_REGION_FILE}, {.path = RF_ENVBLK_FILE}};
+    struct rf_isofile files[] = {{.path = RF_MEDIUM_MANIFEST_FILE},
+                                 {.path = RF_REGION_FILE},
+                                 {.path = RF_ENVBLK_FILE},
+                                 {.path = RF_MEDIUM_SIGNATURE_FILE}};
     if (rf_isofile_find(options->iso, files, RF_COUNT(files), err) < 0)
         return -1;
     rf_autojson json_t *manifest = NULL;
@@ -154,6 +170,7 @@ int rf_image_inspect_json(const struct rf_inspect_options *options, json_t **ret
     stat(options->iso, &status);
     *ret_json = json_pack("{s:s,s:I,s:O,s:o}", "iso", options->iso, "size", (json_int_t)status.st_size, "manifest",
                           manifest, "custom", custom_summary(region, files[1].size));
+    json_object_set_new(*ret_json, "signature", signature_summary(options->iso, &files[0], &files[3]));
     if (options->verify)
         json_object_set_new(*ret_json, "verified", json_true());
     rf_autofree char *arguments = kernel_arguments(options->iso, &files[2]);
@@ -219,6 +236,8 @@ char *rf_image_inspect_text(const json_t *inspected)
         rf_append(&text, "commit      %s\n", rf_json_string(manifest, "commit"));
     rf_append(&text, "suite       %s, kernel %s, dated %s\n", text_or(manifest, "suite"), text_or(manifest, "kernel"),
               text_or(manifest, "date"));
+    const json_t *signature = json_object_get(inspected, "signature");
+    rf_append(&text, "signature   %s\n", rf_json_string(signature, "key") ?: rf_json_string(signature, "message") ?: "none");
     append_custom(&text, json_object_get(inspected, "custom"));
     append_delivery(&text, json_object_get(inspected, "custom"));
     append_ca(&text, json_object_get(json_object_get(inspected, "custom"), "ca"));

@@ -214,6 +214,15 @@ int rf_signers_verify(const char *signers, const char *text, size_t size, const 
     return rf_signers_verify_as(&rf_signed_profile, signers, text, size, signature, ret_key, err);
 }
 
+char *rf_signers_identify(const struct rf_signed_kind *kind, const char *text, const char *signature, rf_error **err)
+{
+    RF_CLEANUP(clear) struct verification self = {kind, .runner = rf_runner_real(), .text = text, .size = strlen(text)};
+    char *key = NULL;
+    if (prepare(&self, err) == 0 && store(&self, "signature", signature, err) == 0)
+        check_intact(&self, &key, err);
+    return key;
+}
+
 char *rf_signers_of_keys(char *const *keys, size_t count)
 {
     char *signers = rf_strdup("");

@@ -39,3 +39,6 @@ char *rf_signers_of_keys(char *const *keys, size_t count);
 /* `key` is the file of a private key, or of a public one that the agent holds. May ask for a passphrase. The caller
  * frees the signature. */
 char *rf_signers_sign(const struct rf_signed_kind *kind, const char *key, const char *text, rf_error **err);
+
+/* The fingerprint of the key that has signed `text`, whoever owns it. The caller frees it. */
+char *rf_signers_identify(const struct rf_signed_kind *kind, const char *text, const char *signature, rf_error **err);

@@ -19,5 +19,5 @@ const char **rf_argv_join(const char *const *first, const char *const *words);
  * fine. */
 int rf_chroot_units(rf_runner *runner, const char *root, char *const *enable, char *const *mask, rf_error **err);
 
-/* Writes "PACKAGE VERSION" of every package in `root`, sorted, to `path`. */
+/* Writes "PACKAGE VERSION ARCHITECTURE SOURCE SOURCE-VERSION" of every package in `root`, sorted, to `path`. */
 int rf_chroot_packages(rf_runner *runner, const char *root, const char *path, rf_error **err);

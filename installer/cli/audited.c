@@ -5,15 +5,18 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/http/fetch.h"
+#include "installer/cli/command_line.h"
 #include "installer/run/actor.h"
 #include "installer/run/audit.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <string.h>
 
-static const char *const readers[] = {"* list", "* inspect", "check",  "inventory",   "plan",         "status",
-                                      "load",   "events",    "audit",  "verify-boot", "profile show", "profile flatten",
-                                      "new",    "handover",  "manual", "recipe check"};
+static const char *const readers[] = {
+    "* list", "* inspect", "check",  "inventory",    "plan",          "status",
+    "load",   "events",    "audit",  "verify-boot",  "profile show",  "profile flatten",
+    "new",    "handover",  "manual", "recipe check", "cluster status"};
 
 static bool only_reads(const struct rf_subcommand *command, int argc, char **argv)
 {
@@ -33,12 +36,20 @@ static bool by_node(void)
     return fnmatch("richtfest-*.service", unit, 0) == 0 && !getenv("SUDO_USER");
 }
 
+static const char *url_in(const char *word)
+{
+    const char *start = strstr(word, "://");
+    while (start && start > word && isalnum((unsigned char)start[-1]))
+        start--;
+    return start;
+}
+
 /* Any part of a URL but its host may be a token, such as the path of a share link. */
 static char *command_line(const struct rf_subcommand *command, int argc, char **argv)
 {
     char *line = rf_format("richtfest %s", command->name);
     for (int i = 1; i < argc; i++) {
-        const char *scheme = strstr(argv[i], "://") ? strstr(argv[i], "http") ?: argv[i] : NULL;
+        const char *scheme = url_in(argv[i]);
         rf_autofree char *url = scheme ? rf_url_receiver(scheme) : NULL;
         rf_append(&line, " %.*s%s", scheme ? (int)(scheme - argv[i]) : 300, argv[i], url ?: "");
     }
@@ -50,12 +61,17 @@ int rf_run_audited(const struct rf_subcommand *command, int argc, char **argv)
     if (command->hidden || only_reads(command, argc, argv) || geteuid() != 0 || !rf_exists(RF_STATE_PROFILE) ||
         by_node())
         return command->run(command, argc, argv);
-    rf_autofree char *line = command_line(command, argc, argv);
+    /* A refused argument may be a password, and so may that of a login until the command has accepted it. */
+    rf_autofree char *name = command_line(command, 0, argv), *line = command_line(command, argc, argv);
+    const bool plain = fnmatch("* login", command->name, 0) != 0 && rf_command_check(command, argc, argv, NULL) == 0;
     rf_autojson json_t *actor = rf_actor();
-    rf_audit_record(actor, "command", line);
+    rf_audit_record(actor, "command", plain ? line : name);
     const int code = command->run(command, argc, argv);
-    rf_append(&line, " failed with exit status %d", code);
+    rf_autofree char *failure =
+        rf_format("%s failed with exit status %d", plain && code != RF_USAGE ? line : name, code);
     if (code != RF_OK)
-        rf_audit_record(actor, "command-failed", line);
+        rf_audit_record(actor, "command-failed", failure);
+    else if (!plain && argc > 1)
+        rf_audit_record(actor, "command", line);
     return code;
 }

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/run/hangup.h"
 #include "installer/cli/audited.h"
+#include "installer/cli/command_line.h"
 #include "installer/cli/subcommand.h"
 #include "profiles/yaml/suggest.h"
 
@@ -36,12 +37,14 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_artefact_verify,
     &rf_cmd_fleet_status,
     &rf_cmd_fleet_trust,
+    &rf_cmd_fleet_ssh,
     &rf_cmd_fleet_plan,
     &rf_cmd_fleet_apply,
     &rf_cmd_fleet_pull,
     &rf_cmd_fleet_update,
     &rf_cmd_fleet_backup,
     &rf_cmd_fleet_deploy,
+    &rf_cmd_fleet_remove_admin,
     &rf_cmd_fleet_audit,
     &rf_cmd_fleet_serve,
     &rf_cmd_fleet_work,
@@ -141,6 +144,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_backup_pull,
     &rf_cmd_backup_due,
     &rf_cmd_backup_cleanup,
+    &rf_cmd_cluster_status,
     &rf_cmd_cluster_ticket,
     &rf_cmd_cluster_join,
     &rf_cmd_cluster_sync,
@@ -171,16 +175,23 @@ static const struct {
     {&rf_cmd_guest_list, "Guests"},
     {&rf_cmd_secrets_show, "Users and access"},
     {&rf_cmd_backup_login, "Backups"},
-    {&rf_cmd_cluster_ticket, "Cluster"},
+    {&rf_cmd_cluster_status, "Cluster"},
 };
 
 static const char exit_codes[] =
-    "Exit status: 0 success, 1 invalid profile, 2 unsuitable machine or foreign data on a disk,\n"
-    "3 the operation failed, 64 usage error.\n";
+    "Exit status: 0 success, 1 invalid input, 2 refused or postponed, 3 the operation failed, 64 usage error.\n";
 
 const struct rf_subcommand *rf_command_at(size_t index)
 {
     return index < RF_COUNT(commands) ? commands[index] : NULL;
+}
+
+const char *rf_command_heading(const struct rf_subcommand *command)
+{
+    for (size_t i = 0; i < RF_COUNT(headings); i++)
+        if (headings[i].first == command)
+            return headings[i].title;
+    return NULL;
 }
 
 char *rf_help_text(void)
@@ -188,74 +199,78 @@ char *rf_help_text(void)
     char *text = rf_format("Richtfest %s: from bare disks to a working customer environment.\n\n"
                            "usage: richtfest COMMAND …\n",
                            RF_VERSION);
-    for (size_t i = 0, heading = 0; i < RF_COUNT(commands); i++) {
-        if (heading < RF_COUNT(headings) && headings[heading].first == commands[i])
-            rf_append(&text, "\n%s:\n", headings[heading++].title);
+    for (size_t i = 0; i < RF_COUNT(commands); i++) {
+        if (rf_command_heading(commands[i]))
+            rf_append(&text, "\n%s:\n", rf_command_heading(commands[i]));
         if (!commands[i]->hidden)
-            rf_append(&text, "  %-16s %s\n", commands[i]->name, commands[i]->summary);
+            rf_append(&text, "  %-18s %s\n", commands[i]->name, commands[i]->summary);
     }
-    rf_append(&text, "\n  %-16s %s\n  %-16s %s\n\n%s", "help [COMMAND]", "show this list, or a command's options",
+    rf_append(&text, "\n  %-18s %s\n  %-18s %s\n\n%s", "help [COMMAND]", "show this list, or a command's options",
               "--version", "print the version and commit", exit_codes);
     return text;
 }
 
-/* How many of argv's words the command's name takes (1 or 2), 0 where it is another. */
-static int name_matches(const struct rf_subcommand *command, int argc, char **argv)
+static bool in_group(const struct rf_subcommand *command, const char *word)
 {
-    const char *blank = strchr(command->name, ' ');
-    if (!blank)
-        return strcmp(argv[0], command->name) == 0;
-    size_t first = (size_t)(blank - command->name);
-    return argc > 1 && strncmp(argv[0], command->name, first) == 0 && argv[0][first] == '\0' &&
-                   strcmp(argv[1], blank + 1) == 0
-               ? 2
-               : 0;
-}
-
-static const struct rf_subcommand *find(int argc, char **argv, int *ret_words)
-{
-    for (size_t i = 0; i < RF_COUNT(commands); i++) {
-        int words = name_matches(commands[i], argc, argv);
-        if (words) {
-            *ret_words = words;
-            return commands[i];
-        }
-    }
-    return NULL;
+    const size_t length = strlen(word);
+    return !command->hidden && strncmp(command->name, word, length) == 0 && command->name[length] == ' ';
 }
 
 /* The first word of commands that have two. */
 static bool is_group(const char *word)
 {
-    size_t length = strlen(word);
     for (size_t i = 0; i < RF_COUNT(commands); i++)
-        if (strncmp(commands[i]->name, word, length) == 0 && commands[i]->name[length] == ' ')
+        if (in_group(commands[i], word))
             return true;
     return false;
 }
 
+static void list_group(FILE *out, const char *word)
+{
+    fprintf(out, "usage: richtfest %s COMMAND …\n\n", word);
+    for (size_t i = 0; i < RF_COUNT(commands); i++)
+        if (in_group(commands[i], word))
+            fprintf(out, "  %-18s %s\n", commands[i]->name, commands[i]->summary);
+}
+
+/* What administrators try first, and what it is called here. */
+static const char *synonym(const char *typed)
+{
+    static const char *const synonyms[][2] = {{"guest restore", "backup restore"}, {"guest backup", "backup run"},
+                                              {"guest stop", "guest shutdown"},    {"guest restart", "guest reboot"},
+                                              {"guest migrate", "guest move"},     {"user delete", "user retire"},
+                                              {"user remove", "user retire"},      {"ha status", "cluster status"}};
+    for (size_t i = 0; i < RF_COUNT(synonyms); i++)
+        if (strcmp(typed, synonyms[i][0]) == 0)
+            return synonyms[i][1];
+    return NULL;
+}
+
+/* A similar name in another group may be a destructive command, so suggestions stay within the group. */
 static int unknown(int argc, char **argv)
 {
-    const char *names[RF_COUNT(commands)];
+    const bool grouped = argc > 1 && is_group(argv[0]);
+    const size_t skipped = grouped ? strlen(argv[0]) + 1 : 0;
+    const char *names[RF_COUNT(commands)] = {0};
     for (size_t i = 0; i < RF_COUNT(commands); i++)
-        names[i] = commands[i]->name;
-    rf_autofree char *typed = argc > 1 && is_group(argv[0]) ? rf_format("%s %s", argv[0], argv[1]) : rf_strdup(argv[0]);
-    const char *near = rf_suggest(typed, names, RF_COUNT(names));
+        if (grouped ? in_group(commands[i], argv[0]) : !commands[i]->hidden)
+            names[i] = commands[i]->name + skipped;
+    rf_autofree char *typed = grouped ? rf_format("%s %s", argv[0], argv[1]) : rf_strdup(argv[0]);
+    const char *similar = rf_suggest(typed + skipped, names, RF_COUNT(names));
+    const char *near = synonym(typed) ?: similar ? similar - skipped : NULL;
     fprintf(stderr, RF_ERROR_PREFIX "unknown command `%s`", typed);
-    fprintf(stderr, near ? "; did you mean `%s`?\n" : "; run `richtfest help` for a list\n", near);
+    fprintf(stderr, near ? "; did you mean `%s`?\n" : grouped ? "\n" : "; run `richtfest help` for a list\n", near);
+    if (grouped)
+        list_group(stderr, argv[0]);
     return RF_USAGE;
 }
 
 /* The commands of one group: asked for by `help GROUP` and `GROUP --help`, or met by `GROUP` alone. */
 static int group(FILE *out, char *word)
 {
-    size_t length = strlen(word);
     if (!is_group(word))
         return unknown(1, &word);
-    fprintf(out, "usage: richtfest %s COMMAND …\n\n", word);
-    for (size_t i = 0; i < RF_COUNT(commands); i++)
-        if (strncmp(commands[i]->name, word, length) == 0 && commands[i]->name[length] == ' ')
-            fprintf(out, "  %-16s %s\n", commands[i]->name, commands[i]->summary);
+    list_group(out, word);
     return out == stdout ? RF_OK : RF_USAGE;
 }
 
@@ -272,7 +287,7 @@ static int help(int argc, char **argv)
         fputs(text, stdout);
         return RF_OK;
     }
-    const struct rf_subcommand *command = find(argc, argv, &words);
+    const struct rf_subcommand *command = rf_command_find(argc, argv, &words);
     if (!command)
         return argc == 1 ? group(stdout, argv[0]) : unknown(argc, argv);
     rf_autofree char *options = rf_options_text(command->options);
@@ -293,7 +308,7 @@ static int dispatch(int argc, char **argv)
     if (strcmp(argv[0], "--version") == 0)
         return printf("richtfest %s (commit %s)\n", RF_VERSION, RF_COMMIT) < 0 ? RF_FAILED : RF_OK;
     int words;
-    const struct rf_subcommand *command = find(argc, argv, &words);
+    const struct rf_subcommand *command = rf_command_find(argc, argv, &words);
     if (!command && (argc == 1 || asks_help(argv[1])))
         return group(argc == 1 ? stderr : stdout, argv[0]);
     if (!command)

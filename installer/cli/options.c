@@ -17,12 +17,21 @@ static size_t count_of(const struct rf_option *known)
     return count;
 }
 
+/* Rows with one member are spellings of one option, so a prefix of both is not ambiguous. */
+static int first_spelling(const struct rf_option *known, size_t index)
+{
+    int first = 0;
+    while (known[first].offset != known[index].offset)
+        first++;
+    return first;
+}
+
 static struct option *for_getopt(const struct rf_option *known, size_t count)
 {
     struct option *rows = rf_alloc((count + 1) * sizeof(*rows));
     for (size_t i = 0; i < count; i++)
-        rows[i] =
-            (struct option){known[i].name, known[i].value ? required_argument : no_argument, NULL, FIRST + (int)i};
+        rows[i] = (struct option){known[i].name, known[i].value ? required_argument : no_argument, NULL,
+                                  FIRST + first_spelling(known, i)};
     return rows;
 }
 
@@ -49,13 +58,19 @@ static int without_value(const struct rf_option *option, rf_error **err)
 
 static int set(const struct rf_option *option, void *target, rf_error **err)
 {
+    if (option->value && !*optarg)
+        return without_value(option, err);
+    if (!target)
+        return 0;
     char *member = (char *)target + option->offset;
     if (!option->value) {
         *(bool *)member = true;
         return 0;
     }
-    if (!*optarg)
-        return without_value(option, err);
+    if (option->many) {
+        rf_argv_add((struct rf_argv *)member, optarg);
+        return 0;
+    }
     if (option->once && *(const char **)member)
         return rf_fail(err, RF_USAGE, "`--%s` is given twice; use one --%s %s", option->name, option->name,
                        option->value);
@@ -89,6 +104,14 @@ int rf_options_parse(const struct rf_option *known, int argc, char **argv, void 
             return -1;
     *ret_words = argv + optind;
     return argc - optind;
+}
+
+int rf_options_check(const struct rf_option *known, int argc, char **argv, rf_error **err)
+{
+    rf_autofree char **copy = rf_alloc(((size_t)argc + 1) * sizeof(*copy));
+    char **words;
+    memcpy(copy, argv, (size_t)argc * sizeof(*copy));
+    return rf_options_parse(known, argc, copy, NULL, &words, err);
 }
 
 char *rf_options_text(const struct rf_option *known)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/core/error.h"
+#include "base/run/argv.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,20 +14,26 @@ struct rf_option {
     const char *help;
     size_t offset; /* of its member in the command's own struct: bool for a flag, else const char * */
     bool once;     /* a second value is refused; the member must start as NULL */
+    bool many;     /* the member is a struct rf_argv, which gets every value */
 };
 
 /* Rows. The comparison inside sizeof is never computed: it makes the compiler refuse a member of another type. */
 #define RF_OPTION_FLAG(type, member, name, help)                                                                       \
     {                                                                                                                  \
-        name, NULL, help, offsetof(type, member) + 0 * sizeof(&((type *)0)->member == (bool *)0), false                \
+        name, NULL, help, offsetof(type, member) + 0 * sizeof(&((type *)0)->member == (bool *)0), false, false         \
     }
 #define RF_OPTION_TEXT(type, member, name, value, help)                                                                \
     {                                                                                                                  \
-        name, value, help, offsetof(type, member) + 0 * sizeof(&((type *)0)->member == (const char **)0), false        \
+        name, value, help, offsetof(type, member) + 0 * sizeof(&((type *)0)->member == (const char **)0), false, false \
     }
 #define RF_OPTION_ONCE(type, member, name, value, help)                                                                \
     {                                                                                                                  \
-        name, value, help, offsetof(type, member) + 0 * sizeof(&((type *)0)->member == (const char **)0), true         \
+        name, value, help, offsetof(type, member) + 0 * sizeof(&((type *)0)->member == (const char **)0), true, false  \
+    }
+#define RF_OPTION_LIST(type, member, name, value, help)                                                                \
+    {                                                                                                                  \
+        name, value, help, offsetof(type, member) + 0 * sizeof(&((type *)0)->member == (struct rf_argv *)0), false,    \
+            true                                                                                                       \
     }
 
 /*
@@ -39,6 +46,9 @@ struct rf_option {
  */
 int rf_options_parse(const struct rf_option *known, int argc, char **argv, void *target, char ***ret_words,
                      rf_error **err);
+
+/* The number of words that rf_options_parse would return. Changes nothing. */
+int rf_options_check(const struct rf_option *known, int argc, char **argv, rf_error **err);
 
 /* "  --machine FILE   plan for …" and so on, a line each, aligned; "" for a table without rows. The caller frees it. */
 char *rf_options_text(const struct rf_option *known);

@@ -31,7 +31,7 @@ extern const struct rf_subcommand rf_cmd_check, rf_cmd_inventory, rf_cmd_plan, r
     rf_cmd_uplink, rf_cmd_state_export, rf_cmd_unlock, rf_cmd_install, rf_cmd_takeover, rf_cmd_image_netboot;
 
 extern const struct rf_subcommand rf_cmd_cluster_ticket, rf_cmd_cluster_join, rf_cmd_cluster_sync,
-    rf_cmd_cluster_confirm, rf_cmd_cluster_takeover, rf_cmd_cluster_remove, rf_cmd_cluster_serve;
+    rf_cmd_cluster_confirm, rf_cmd_cluster_takeover, rf_cmd_cluster_remove, rf_cmd_cluster_serve, rf_cmd_cluster_status;
 extern const struct rf_subcommand rf_cmd_update, rf_cmd_guest_upgrade, rf_cmd_monitor, rf_cmd_alerts_list,
     rf_cmd_alerts_login, rf_cmd_alerts_test, rf_cmd_totp_show, rf_cmd_login_limit;
 extern const struct rf_subcommand rf_cmd_backup_login, rf_cmd_backup_run, rf_cmd_backup_list, rf_cmd_backup_restore,
@@ -63,10 +63,13 @@ extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer, rf_cmd
 extern const struct rf_subcommand rf_cmd_profile_flatten, rf_cmd_audit, rf_cmd_audit_login, rf_cmd_audit_send;
 extern const struct rf_subcommand rf_cmd_fleet_status, rf_cmd_fleet_trust, rf_cmd_fleet_plan, rf_cmd_fleet_apply,
     rf_cmd_fleet_pull, rf_cmd_fleet_update, rf_cmd_fleet_backup, rf_cmd_fleet_deploy, rf_cmd_fleet_audit,
-    rf_cmd_fleet_serve, rf_cmd_fleet_work;
+    rf_cmd_fleet_serve, rf_cmd_fleet_work, rf_cmd_fleet_ssh, rf_cmd_fleet_remove_admin;
 
 /* A row of the command table, or NULL after the last one. Defined in installer/cli/main.c. */
 const struct rf_subcommand *rf_command_at(size_t index);
+
+/* The title of the section that begins with this command, or NULL. Defined in installer/cli/main.c. */
+const char *rf_command_heading(const struct rf_subcommand *command);
 
 /* The list that `help` prints; the caller frees it. Defined in installer/cli/main.c. */
 char *rf_help_text(void);

@@ -19,7 +19,7 @@ static void update_masks(struct rf_step_env *env)
     if (rf_grub_masks_update("", &error) == 0)
         return;
     rf_autofree char *cause = rf_error_text(error);
-    rf_emit_message(env->events, RF_PROGRESS, "warning: %s; check the disk, then run `richtfest verify-boot --mend`",
+    rf_emit_message(env->events, RF_PROGRESS, "warning: %s; check the disk, then run `richtfest verify-boot --repair`",
                     cause);
 }
 

@@ -11,7 +11,7 @@
 #include "installer/engine/health_guests.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/addresses.h"
-#include "installer/run/audit_log.h"
+#include "installer/run/audit.h"
 #include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
 #include "installer/status/fallen.h"
@@ -19,6 +19,7 @@
 #include "installer/status/md_news.h"
 #include "installer/status/network_status.h"
 #include "installer/status/pools.h"
+#include "installer/status/trusted_keys.h"
 #include "installer/status/undelivered.h"
 #include "installer/status/upkeep_status.h"
 #include "postinstall/backup/status.h"
@@ -163,6 +164,7 @@ static void add_modelled(json_t *report, rf_runner *runner, enum rf_report_depth
     rf_pools_check_failover(json_object_get(report, "pools"), node.model);
     add_if_any(report, "ha", rf_ha_problems(node.model, runner, time(NULL)));
     add_if_any(report, "operations", rf_activity_status(node.model, time(NULL)));
+    add_if_any(report, "trusted", known && depth != RF_REPORT_WATCHED ? rf_trusted_keys(node.model) : NULL);
     add_if_any(report, "backup", rf_backup_status(node.model));
     add_if_any(report, "replication", known ? rf_replication_status(node.model, time(NULL)) : NULL);
 }
@@ -182,7 +184,7 @@ json_t *rf_health_report(const rf_profile *profile, enum rf_report_depth depth, 
     add_storage(report, profile, machine, runner);
     rf_upkeep_status_add(report, profile, depth != RF_REPORT_PROBED);
     add_modelled(report, runner, depth);
-    json_object_set_new(report, "audit", rf_audit_status(RF_STATE_DIR));
+    json_object_set_new(report, "audit", rf_audit_status(profile));
     add_if_any(report, "cluster", rf_membership_json(profile, runner));
     if (depth != RF_REPORT_WATCHED)
         add_details(report, profile, machine, runner);

@@ -142,7 +142,7 @@ static int install(struct rf_maintenance *run, bool stack, rf_error **err)
     if (rf_restart_exposed("", run->env.runner, err) < 0 || rf_packages_compile_modules(run->env.runner, err) < 0)
         return -1;
     if (command(run, RF_ARGV("richtfest", "verify-boot"), NULL, NULL) < 0)
-        without_lock(run, RF_ARGV("richtfest", "verify-boot", "--mend"), NULL); /* a missing disk has its own alert */
+        without_lock(run, RF_ARGV("richtfest", "verify-boot", "--repair"), NULL); /* a missing disk has its own alert */
     if (rf_root_health(run->env.runner, "", run->profile->storage.encryption.unlock, err) < 0)
         return rf_wrap(err, "the node is unhealthy after the update");
     json_object_del(run->record, "unfinished");

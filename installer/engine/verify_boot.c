@@ -41,7 +41,7 @@ static char *out_of_step(const struct rf_layout_disk *disk)
     rf_autofree char *state =
         holders && *holders ? rf_sys_text("", "/sys/block/%s/md/dev-%s/state", *holders, name) : NULL;
     if (state && strstr(state, "in_sync") && rf_grub_masked(device))
-        return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --mend`");
+        return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --repair`");
     if (state && strstr(state, "in_sync"))
         return rf_array_is_patchy("", *holders, name)
                    ? rf_strdup("its member of array system has unwritable blocks, so GRUB would read stale data")

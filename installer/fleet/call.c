@@ -9,19 +9,24 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
-enum { CHUNK = 64 << 10, POLL_MS = 100, LOG_MAX = 1 << 20 };
+#define DENIED "Permission denied ("
+
+enum { CHUNK = 64 << 10, POLL_MS = 100, LOG_MAX = 1 << 20, NOTICE_SECONDS = 60 };
 
 struct exchange {
     struct rf_fleet_call *call;
     struct rf_child child;
     const char *input; /* what is left of it */
     int file;
-    size_t size, passed; /* of the output, and of its part that `line` has had */
+    size_t size, total; /* of the output that is kept, and of all */
+    const char *node;
+    double notice; /* when to say that the node is awaited */
     bool closed;
 };
 
@@ -29,6 +34,16 @@ static void exchange_clear(struct exchange *self)
 {
     rf_child_close(&self->child);
     rf_guard_fd(&self->file);
+}
+
+/* -i switches ssh's default files off, but a user may sign with one key and log in with another. */
+static void offer_identity(const char *identity, struct rf_ssh *ssh)
+{
+    RF_CLEANUP(globfree) glob_t defaults = {0};
+    glob("~/.ssh/id_{rsa,ecdsa,ecdsa_sk,ed25519,ed25519_sk}", GLOB_TILDE | GLOB_BRACE, NULL, &defaults);
+    rf_ssh_option(ssh, "-i", identity);
+    for (size_t i = 0; i < defaults.gl_pathc; i++)
+        rf_ssh_option(ssh, "-i", defaults.gl_pathv[i]);
 }
 
 void rf_fleet_ssh(const struct rf_fleet *fleet, const struct rf_fleet_node *node, struct rf_ssh *ssh)
@@ -39,6 +54,8 @@ void rf_fleet_ssh(const struct rf_fleet *fleet, const struct rf_fleet_node *node
     rf_ssh_option(ssh, "-F", fleet->ssh_config);
     rf_ssh_option(ssh, "-l", fleet->user);
     rf_ssh_option(ssh, "-o", timeout);
+    if (fleet->identity)
+        offer_identity(fleet->identity, ssh);
     rf_ssh_pin(ssh, node->id, known_hosts);
 }
 
@@ -65,14 +82,16 @@ static void collect(struct exchange *self)
     call->output = output;
     const ssize_t got = TEMP_FAILURE_RETRY(read(self->child.out, output + self->size, CHUNK));
     self->closed = got <= 0;
-    self->size += self->closed ? 0 : (size_t)got;
-    output[self->size] = '\0';
-    for (char *end; call->line && (end = memchr(output + self->passed, '\n', self->size - self->passed));) {
+    char *line = output, *fresh = output + self->size, *last = fresh + (self->closed ? 0 : got);
+    self->total += (size_t)(last - fresh);
+    *last = '\0';
+    for (char *end; call->line && (end = memchr(fresh, '\n', (size_t)(last - fresh))); line = fresh = end + 1) {
         *end = '\0';
-        call->line(call->data, output + self->passed);
-        *end = '\n';
-        self->passed = (size_t)(end + 1 - output);
+        call->line(call->data, line);
     }
+    self->size = (size_t)(last - line);
+    if (line != output)
+        memmove(output, line, self->size + 1);
 }
 
 static int converse(struct exchange *self, rf_error **err)
@@ -84,12 +103,23 @@ static int converse(struct exchange *self, rf_error **err)
         if (!self->closed && poll(streams, RF_COUNT(streams), POLL_MS) > 0)
             (streams[0].revents ? collect : feed)(self);
         fstat(self->child.log, &log);
-        if (self->size > self->call->max || log.st_size > LOG_MAX)
+        if (self->total > self->call->max || log.st_size > LOG_MAX)
             return rf_fail(err, RF_FAILED, "its answer exceeds %zu MiB", self->call->max >> 20);
         if (rf_now() > deadline)
             return rf_fail(err, RF_FAILED, "no complete answer within %u s", self->call->seconds);
+        if (self->call->line && rf_now() > self->notice) {
+            fprintf(stderr, "%s: waiting for its answer, for up to %.0f s more\n", self->node, deadline - rf_now());
+            self->notice = rf_now() + NOTICE_SECONDS;
+        }
     }
     return 0;
+}
+
+/* From the start of its line, which names the user and tells a jump host from the node. */
+static const char *denial(const char *log)
+{
+    const char *before = memrchr(log, '\n', (size_t)(strstr(log, DENIED) - log));
+    return before ? before + 1 : log;
 }
 
 static char *complaint(const struct rf_child *child, const struct rf_fleet *fleet, const char *id)
@@ -100,6 +130,9 @@ static char *complaint(const struct rf_child *child, const struct rf_fleet *flee
                          fleet->directory, id);
     if (child->status == RF_SSH_LOST && strstr(log, "Host key verification failed"))
         return rf_format("its host key is unknown; run 'richtfest fleet trust %s %s'", fleet->directory, id);
+    if (child->status == RF_SSH_LOST && strstr(log, DENIED))
+        return rf_format("%.*s; check --user, and load a key that has a passphrase or PIN with 'ssh-add'",
+                         (int)strcspn(denial(log), "\r\n"), denial(log));
     for (size_t length = strlen(log); length && strchr("\r\n", log[length - 1]);)
         log[--length] = '\0';
     const char *error = rf_error_in_output(log), *last = strrchr(log, '\n');
@@ -112,8 +145,14 @@ static char *complaint(const struct rf_child *child, const struct rf_fleet *flee
 int rf_fleet_call(const struct rf_fleet *fleet, const struct rf_fleet_node *node, struct rf_fleet_call *call,
                   rf_error **err)
 {
-    RF_CLEANUP(exchange_clear) struct exchange self = {call, .input = call->input ?: "", .file = -1};
+    RF_CLEANUP(exchange_clear)
+    struct exchange self = {call, .input = call->input ?: "", .file = -1, .node = node->id,
+                            .notice = rf_now() + fleet->seconds};
     rf_autossh struct rf_ssh ssh = {0};
+    if (call->anonymous)
+        rf_ssh_option(&ssh, "-o", "PreferredAuthentications=none");
+    else
+        rf_fleet_connections_use(&fleet->connections, node->id, &ssh);
     rf_fleet_ssh(fleet, node, &ssh);
     rf_autofree const char **argv = rf_ssh_argv(&ssh, call->command);
     if (call->input_file && (self.file = open(call->input_file, O_RDONLY | O_CLOEXEC)) < 0)
@@ -127,6 +166,17 @@ int rf_fleet_call(const struct rf_fleet *fleet, const struct rf_fleet_node *node
     call->status = self.child.status;
     call->complaint = call->status ? rf_printable(complaint(&self.child, fleet, node->id)) : NULL;
     return 0;
+}
+
+char *rf_fleet_unreachable(const struct rf_fleet *fleet, const struct rf_fleet_node *node)
+{
+    rf_autocall struct rf_fleet_call call = {"true", .seconds = fleet->seconds, .max = LOG_MAX, .anonymous = true};
+    rf_autoerror rf_error *error = NULL;
+    if (rf_fleet_call(fleet, node, &call, &error) == 0 &&
+        (call.status != RF_SSH_LOST || strstr(call.complaint, DENIED)))
+        return NULL;
+    rf_autofree char *why = rf_error_text(error);
+    return rf_format("it accepts no new SSH connection: %s", why ?: call.complaint);
 }
 
 void rf_fleet_call_clear(struct rf_fleet_call *call)

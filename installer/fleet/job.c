@@ -173,11 +173,12 @@ static int reboot_if_switched(void)
 static int perform(const struct rf_fleet_request *request)
 {
     rf_autotemporary char *payload = rf_fleet_job_payload(request);
+    rf_autofree char *name = request->action->payload == RF_PAYLOAD_NAME ? rf_read_line(payload) : NULL;
     rf_autoargv struct rf_argv argv = {0};
     rf_argv_add(&argv, "richtfest");
     rf_argv_list(&argv, request->action->words);
     if (request->action->payload != RF_PAYLOAD_NONE)
-        rf_argv_add(&argv, payload);
+        rf_argv_add(&argv, name ?: payload);
     if (request->action->replaces)
         rf_argv_list(&argv, RF_ARGV("--replaces", request->replaces));
     rf_argv_add(&argv, NULL);

@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+enum { INCIDENTS_MAX = 500 };
+
 static const struct {
     const char *key, *step, *state;
 } counters[] = {{"backups", "backup/*", "done"},
@@ -34,7 +36,7 @@ static json_t *day_of(const json_t *event)
 }
 
 /* Repeated failures of one step on one day are one incident. */
-static json_t *incidents(const json_t *events, const char *month)
+static json_t *incidents(const json_t *events, const char *month, size_t *ret_count)
 {
     rf_autojson json_t *seen = json_object();
     json_t *list = json_array();
@@ -43,20 +45,27 @@ static json_t *incidents(const json_t *events, const char *month)
         rf_autofree char *key = rf_printable(rf_format("%.10s %s", text_of(event, "time"), text_of(event, "step")));
         if (!matches(event, month, "failed") || json_object_get(seen, key))
             continue;
-        rf_autofree char *message = rf_format("%.80s: %.300s", rf_json_string(event, "title") ?: text_of(event, "step"),
-                                              text_of(event, "message"));
+        rf_autofree char *title =
+            rf_printable(rf_format("%.80s", rf_json_string(event, "title") ?: text_of(event, "step")));
+        rf_autofree char *message = rf_format("%s: %.300s", title, text_of(event, "message"));
         message[strcspn(message, "\n")] = '\0';
         json_object_set(seen, key, json_true());
-        json_array_append_new(list, json_pack("{s:o,s:s}", "time", day_of(event), "message", rf_printable(message)));
+        if (json_array_size(list) < INCIDENTS_MAX)
+            json_array_append_new(list, json_pack("{s:o,s:s,s:s}", "time", day_of(event), "title", title, "message",
+                                                  rf_printable(message)));
     }
+    *ret_count = json_object_size(seen);
     return list;
 }
 
 json_t *rf_fleet_month(const json_t *events, const char *month)
 {
     const json_t *first = json_array_get(events, 0);
-    json_t *report = json_pack("{s:o,s:o*}", "incidents", incidents(events, month), "since",
+    size_t all;
+    json_t *report = json_pack("{s:o,s:o*}", "incidents", incidents(events, month, &all), "since",
                                !first || strcmp(text_of(first, "time"), month) > 0 ? day_of(first) : NULL);
+    if (all > INCIDENTS_MAX)
+        json_object_set_new(report, "incidents_omitted", json_integer((json_int_t)all - INCIDENTS_MAX));
     for (size_t k = 0; k < RF_COUNT(counters); k++) {
         json_int_t count = 0;
         for (size_t i = 0; i < json_array_size(events); i++)

@@ -21,11 +21,13 @@ static const struct rf_fleet_action actions[] = {
     {"backup", .words = {"backup", "run"}},
     {"deploy", {"root", "deploy"}, .payload = RF_PAYLOAD_ISO},
     {"deploy-reboot", {"root", "deploy"}, RF_PAYLOAD_ISO, .switches = true},
+    {"revoke", {"admin", "revoke", "--yes", "--"}, .payload = RF_PAYLOAD_NAME},
     {"audit", .words = {"audit", "--raw"}},
     {"events", .words = {"events", "--json", "--limit=10000"}},
 };
 
-static const uint64_t payload_max[] = {[RF_PAYLOAD_PROFILE] = RF_PROFILE_MAX, [RF_PAYLOAD_ISO] = 64 * RF_GIB};
+static const uint64_t payload_max[] =
+    {[RF_PAYLOAD_PROFILE] = RF_PROFILE_MAX, [RF_PAYLOAD_ISO] = 64 * RF_GIB, [RF_PAYLOAD_NAME] = 64};
 
 const struct rf_fleet_action *rf_fleet_action(const char *name)
 {

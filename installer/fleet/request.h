@@ -13,11 +13,11 @@
 #define RF_FLEET_NODES_MAX 10000
 #define RF_FLEET_LIFETIME (24 * 3600)
 
-enum rf_fleet_payload { RF_PAYLOAD_NONE, RF_PAYLOAD_PROFILE, RF_PAYLOAD_ISO };
+enum rf_fleet_payload { RF_PAYLOAD_NONE, RF_PAYLOAD_PROFILE, RF_PAYLOAD_ISO, RF_PAYLOAD_NAME };
 
 struct rf_fleet_action {
     const char *name;
-    const char *words[5]; /* of the command; the payload's path follows them */
+    const char *words[5]; /* of the command; the payload's path follows them, or a name itself */
     enum rf_fleet_payload payload;
     bool replaces; /* the stored profile */
     bool switches; /* reboots afterwards if another boot environment is the default then */

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "installer/fleet/call.h"
 #include "installer/fleet/status.h"
 #include "profiles/drift.h"
 
@@ -21,7 +22,7 @@ struct stage {
 
 static bool unfinished(const struct rf_fleet *fleet, const struct rf_fleet_node *node)
 {
-    rf_autofree char *path = rf_fleet_state_path(fleet, node, BEFORE);
+    rf_autofree char *path = rf_fleet_state_path(fleet, node->id, BEFORE);
     return rf_exists(path);
 }
 
@@ -54,13 +55,12 @@ static bool is_current(const json_t *row)
 static void read_profile(struct rf_fleet_task *task)
 {
     rf_autoproblems rf_problems ignored = {0};
-    rf_autoprofile rf_profile *profile = NULL;
-    rf_profile_load(task->node->file, &profile, &ignored, NULL);
-    rf_autojson json_t *digests = profile ? rf_drift_digests(profile) : NULL;
-    if (profile && json_equal(digests, task->node->digests))
-        task->profile = RF_STEAL(profile->text);
-    else
+    rf_profile_load(task->node->file, &task->source, &ignored, NULL);
+    rf_autojson json_t *digests = task->source ? rf_drift_digests(task->source) : NULL;
+    if (!task->source || !json_equal(digests, task->node->digests))
         rf_fleet_task_fail(task, "%s has just been changed; run the command again", task->node->file);
+    else if (task->node->own)
+        task->payload = rf_strdup(task->source->text);
 }
 
 void rf_rollout_profiles(struct rf_fleet_batch *batch)
@@ -72,13 +72,13 @@ void rf_rollout_profiles(struct rf_fleet_batch *batch)
         const bool current = node->own ? is_current(node->row) : !json_array_size(json_object_get(node->row, "drift"));
         if (current && !unfinished(batch->fleet, node))
             task->state = RF_TASK_UNCHANGED;
-        else if (node->own)
+        else
             read_profile(task);
     }
 }
 
 /* A member without a request gets the profile from its cluster. */
-static const char *await_health(const struct rf_fleet_batch *batch, struct rf_fleet_task *task, const json_t *before)
+static char *await_health(const struct rf_fleet_batch *batch, struct rf_fleet_task *task, const json_t *before)
 {
     const double deadline = rf_now() + batch->patience;
     for (bool told = false;; told = true, sleep(RETRY_SECONDS)) {
@@ -86,11 +86,20 @@ static const char *await_health(const struct rf_fleet_batch *batch, struct rf_fl
         const char *problem = rf_fleet_row_worse(before, task->node->row);
         if (!problem && !task->request.action && json_array_size(json_object_get(task->node->row, "drift")))
             problem = "it has not received the profile from its cluster";
+        rf_autofree char *closed = problem ? NULL : rf_fleet_unreachable(batch->fleet, task->node);
+        problem = problem ?: closed;
         if (!problem || rf_now() + RETRY_SECONDS > deadline)
-            return problem;
+            return rf_strdup(problem);
         if (!told)
             fprintf(stderr, "%s: waiting up to %u s: %s\n", task->node->id, batch->patience, problem);
     }
+}
+
+static bool is_as_before(const struct rf_fleet *fleet, struct rf_fleet_node *node, const json_t *before)
+{
+    rf_fleet_ask(fleet, node);
+    return !rf_fleet_row_worse(before, node->row) &&
+           json_equal(json_object_get(before, "profile_sha256"), json_object_get(node->row, "profile_sha256"));
 }
 
 static void change(void *data, size_t index)
@@ -98,15 +107,18 @@ static void change(void *data, size_t index)
     const struct stage *stage = data;
     const struct rf_fleet_batch *batch = stage->batch;
     struct rf_fleet_task *task = stage->tasks[index];
-    rf_autofree char *path = rf_fleet_state_path(batch->fleet, task->node, BEFORE);
+    rf_autofree char *path = rf_fleet_state_path(batch->fleet, task->node->id, BEFORE);
     rf_autojson json_t *before = rf_json_load(path, ROW_MAX, NULL) ?: json_incref(task->node->row);
-    if (rf_fleet_state_save(batch->fleet, task->node, BEFORE, before, NULL) < 0) {
+    if (rf_fleet_state_save(batch->fleet, task->node->id, BEFORE, before, NULL) < 0) {
         rf_fleet_task_fail(task, "cannot write %s", path);
         return;
     }
-    if (task->request.action && !rf_fleet_task_send(batch, task))
+    if (task->request.action && !rf_fleet_task_send(batch, task)) {
+        if (task->refused && is_as_before(batch->fleet, task->node, before))
+            rf_remove_file(path, NULL);
         return;
-    const char *problem = await_health(batch, task, before);
+    }
+    rf_autofree char *problem = await_health(batch, task, before);
     if (problem) {
         rf_fleet_task_fail(task, "it is worse than before: %s (to accept that, delete %s)", problem, path);
         return;
@@ -115,19 +127,15 @@ static void change(void *data, size_t index)
     rf_remove_file(path, NULL);
 }
 
-static bool same_cluster(const struct rf_fleet_task *one, const struct rf_fleet_task *other)
-{
-    return one->node->cluster && strcmp(one->node->cluster, other->node->cluster ?: "") == 0;
-}
-
 static bool must_wait(const struct stage *stage, const struct rf_fleet_task *task)
 {
     const struct rf_fleet_task *tasks = stage->batch->tasks;
     for (size_t i = 0; i < stage->count; i++)
-        if (same_cluster(task, stage->tasks[i]))
+        if (rf_fleet_same_cluster(task->node, stage->tasks[i]->node))
             return true;
     for (size_t i = 0; !task->request.action && i < stage->batch->fleet->count; i++)
-        if (tasks[i].request.action && tasks[i].state == RF_TASK_UNTOUCHED && same_cluster(task, &tasks[i]))
+        if (tasks[i].request.action && tasks[i].state == RF_TASK_UNTOUCHED &&
+            rf_fleet_same_cluster(task->node, tasks[i].node))
             return true;
     return false;
 }
@@ -152,10 +160,12 @@ static int refuse_lost(const struct rf_fleet_batch *batch, rf_error **err)
 {
     for (size_t i = 0; i < batch->fleet->count; i++) {
         const struct rf_fleet_task *task = &batch->tasks[i];
-        rf_autofree char *path = rf_fleet_state_path(batch->fleet, task->node, BEFORE);
+        rf_autofree char *path = rf_fleet_state_path(batch->fleet, task->node->id, BEFORE);
         if (task->state == RF_TASK_FAILED && rf_exists(path))
-            return rf_fail(err, RF_FAILED, "%s has not passed its last change (%s); repair it, or delete %s to go on",
-                           task->node->id, task->failure, path);
+            return rf_fail(
+                err, RF_FAILED,
+                "%s has not passed its last change (%s); repair it, leave it out with --except, or delete %s",
+                task->node->id, task->failure, path);
     }
     return 0;
 }
@@ -166,7 +176,7 @@ int rf_rollout(struct rf_fleet_batch *batch, const char *action, rf_error **err)
         return -1;
     batch->changes = true;
     for (struct stage stage = next_stage(batch, 1); stage.count; stage = next_stage(batch, STAGE)) {
-        rf_fleet_parallel(stage.count, change, &stage);
+        rf_fleet_parallel(batch->fleet, stage.count, change, &stage);
         for (size_t i = 0; i < stage.count; i++)
             if (stage.tasks[i]->state == RF_TASK_FAILED)
                 return 0;

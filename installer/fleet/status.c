@@ -12,7 +12,7 @@
 #include <time.h>
 
 enum { ANSWER_MAX = 1 << 20, TEXT_MAX = 400, NAME_MAX_BYTES = 64, LIST_MAX = 256, CLOCK_SECONDS = 900 };
-enum { WEEK = 7 * 24 * 3600 };
+enum { KEYS_MAX = 1000, WEEK = 7 * 24 * 3600 };
 
 static const char *const states[] = {"failed", "unhealthy", "warning", "healthy"};
 
@@ -98,7 +98,8 @@ static json_t *admins_of(const json_t *status)
 {
     json_t *keys = (json_t *)rf_report_value(status, "profile.admin_keys");
     json_t *admins = json_is_object(keys) ? json_array() : json_null();
-    for (void *at = json_object_iter(keys); at; at = json_object_iter_next(keys, at))
+    for (void *at = json_object_iter(keys); at && json_array_size(admins) < KEYS_MAX;
+         at = json_object_iter_next(keys, at))
         json_array_append_new(admins, json_pack("{s:o,s:o}", "name", name_at(json_object_iter_value(at), ""), "key",
                                                 shortened(json_object_iter_key(at), NAME_MAX_BYTES)));
     return admins;
@@ -138,6 +139,9 @@ static json_t *details_of(const struct rf_fleet_node *node, const json_t *status
                            name_at(status, "profile.own_sha256"), "fleet",
                            json_is_true(rf_report_value(status, "profile.fleet")), "applied",
                            is(status, "last_run.state", "done"), "leader", is(status, "cluster.leader", node->id)));
+    const bool configured = json_object_get(rf_report_value(status, "profile.digests"), "backup.repository");
+    json_object_set_new(details, "backs_up",
+                        json_boolean(configured || json_is_integer(json_object_get(details, "backup"))));
     return details;
 }
 
@@ -183,9 +187,14 @@ void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node)
     const json_int_t backup = rf_json_integer(details, "backup", 0);
     if (!json_array_size(problems) && backup && backup < time(NULL) - WEEK)
         add_problem(problems, "backup", "a backup is more than a week old, but the node reports no problem", false);
+    rf_autofree char *conflict = rf_format("another profile has the same %s", node->conflict ?: "");
+    if (status && node->conflict)
+        add_problem(problems, "profile", conflict, false);
     const bool warns = json_array_size(problems) || json_array_size(json_object_get(details, "drift"));
     if (!status)
         add_problem(problems, "answer", node->problem ?: why, true);
+    json_decref(node->trusted);
+    node->trusted = json_incref(json_object_get(status, "trusted"));
     json_decref(node->row);
     node->row = json_pack("{s:s,s:s?,s:o,s:s?,s:s,s:o}", "node", node->id, "host", node->host, "file",
                           shortened(node->file, TEXT_MAX), "cluster", node->cluster, "state",
@@ -205,7 +214,7 @@ static void ask_one(void *data, size_t index)
 
 void rf_fleet_ask_all(struct rf_fleet *fleet)
 {
-    rf_fleet_parallel(fleet->count, ask_one, fleet);
+    rf_fleet_parallel(fleet, fleet->count, ask_one, fleet);
 }
 
 bool rf_fleet_row_is(const json_t *row, const char *state)

@@ -7,6 +7,7 @@
 #include "base/core/units.h"
 #include "installer/fleet/call.h"
 #include "installer/fleet/identity.h"
+#include "installer/fleet/job.h"
 #include "installer/fleet/status.h"
 
 #include <errno.h>
@@ -14,11 +15,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { OUTPUT_MAX = 16 << 20, RETRY_SECONDS = 5, READ_SECONDS = 600 };
+enum { OUTPUT_MAX = 16 << 20, RETRY_SECONDS = 5 };
 
 const char *rf_task_state_name(enum rf_task_state state)
 {
-    static const char *const names[] = {"untouched", "unchanged", "done", "failed"};
+    static const char *const names[] = {"untouched", "unchanged", "done", "skipped", "failed"};
     return names[state];
 }
 
@@ -51,7 +52,8 @@ void rf_fleet_batch_open(struct rf_fleet_batch *batch)
 void rf_fleet_batch_close(struct rf_fleet_batch *batch)
 {
     for (size_t i = 0; batch->tasks && i < batch->fleet->count; i++) {
-        rf_free_secret(batch->tasks[i].profile);
+        rf_free_secret(batch->tasks[i].payload);
+        rf_profile_free(batch->tasks[i].source);
         free(batch->tasks[i].output);
         free(batch->tasks[i].failure);
     }
@@ -79,15 +81,20 @@ static const char *replaced(const struct rf_fleet_batch *batch, const struct rf_
     return rf_json_string(task->node->row, "profile_sha256");
 }
 
+static bool has_text(const struct rf_fleet_action *action)
+{
+    return action->payload == RF_PAYLOAD_PROFILE || action->payload == RF_PAYLOAD_NAME;
+}
+
 static void address(struct rf_fleet_batch *batch, struct rf_fleet_task *task)
 {
     struct rf_fleet_request *request = &task->request;
     char digest[RF_SHA256_HEX];
     snprintf(request->node, sizeof(request->node), "%s", task->node->id);
     rf_uuid_random(request->id);
-    if (task->profile) {
-        request->size = (json_int_t)strlen(task->profile);
-        rf_sha256(task->profile, (size_t)request->size, request->payload);
+    if (has_text(request->action)) {
+        request->size = (json_int_t)strlen(task->payload);
+        rf_sha256(task->payload, (size_t)request->size, request->payload);
     }
     if (request->action->replaces)
         snprintf(request->replaces, sizeof(request->replaces), "%s", replaced(batch, task));
@@ -106,12 +113,12 @@ int rf_fleet_batch_sign(struct rf_fleet_batch *batch, const char *action, rf_err
     for (size_t i = 0; i < batch->fleet->count; i++) {
         struct rf_fleet_task *task = &batch->tasks[i];
         task->request = common;
-        if (task->state == RF_TASK_UNTOUCHED && (task->profile || common.action->payload != RF_PAYLOAD_PROFILE))
+        if (task->state == RF_TASK_UNTOUCHED && (task->payload || !has_text(common.action)))
             address(batch, task);
         else
             task->request.action = NULL;
     }
-    return !batch->list || (batch->signature = rf_fleet_sign(batch->fleet, batch->identity, batch->list, err)) ? 0 : -1;
+    return !batch->list || (batch->signature = rf_fleet_sign(batch->fleet, batch->list, err)) ? 0 : -1;
 }
 
 struct answer {
@@ -119,25 +126,50 @@ struct answer {
     const struct rf_fleet_task *task;
     FILE *output;
     size_t lines, known; /* of this connection, and of all; each one gets the output from its beginning */
-    char *last;
-    bool accepted;
+    char last[400];
+    bool accepted, declined;
     int code; /* -1 until the end */
 };
+
+/* The node names its temporary copy of the flat profile. The key leads to the file that the user has written. */
+static char *relocated(const struct rf_fleet_task *task, const char *line)
+{
+    rf_autofree char *copy = rf_fleet_job_payload(&task->request),
+                     *format = rf_format("%s:%%*u:%%*u: %%7[a-z]: %%200[^: ]: %%n", copy);
+    rf_autoproblems rf_problems problems = {0};
+    const char *start = strstr(line, copy);
+    char kind[8], key[201];
+    int text = 0;
+    if (!start || sscanf(start, format, kind, key, &text) != 2 || !text)
+        return rf_replace(line, copy, task->node->file);
+    rf_profile_problem(task->source, &problems, key, "%s", start + text);
+    rf_autofree char *located = (strcmp(kind, "error") == 0 ? rf_problems_text : rf_warnings_text)(&problems);
+    return rf_format("%.*s%.*s", (int)(start - line), line, (int)strcspn(located, "\n"), located);
+}
+
+static void take_output(struct answer *answer, const char *line)
+{
+    const struct rf_fleet_task *task = answer->task;
+    rf_autofree char *own = task->source && strstr(line, task->request.id) ? relocated(task, line) : NULL;
+    if (task->line)
+        task->line(task->data, line);
+    else
+        fprintf(answer->output, "%s\n", own ?: line);
+    snprintf(answer->last, sizeof(answer->last), "%s", own ?: line);
+    if (answer->batch->changes && !strstr(line, "already done"))
+        fprintf(stderr, "%s: %s\n", task->node->id, rf_printable(answer->last));
+}
 
 static void take_line(void *data, const char *line)
 {
     struct answer *answer = data;
-    const bool news = strncmp(line, "| ", 2) == 0 && ++answer->lines > answer->known;
-    answer->accepted |= strcmp(line, "accepted") == 0;
-    sscanf(line, "exit %3d", &answer->code);
-    if (!news)
-        return;
-    answer->known++;
-    fprintf(answer->output, "%s\n", line + 2);
-    free(answer->last);
-    answer->last = rf_printable(rf_format("%.400s", line + 2));
-    if (answer->batch->changes)
-        fprintf(stderr, "%s: %s\n", answer->task->node->id, answer->last);
+    if (strncmp(line, "| ", 2) != 0) {
+        answer->accepted |= strcmp(line, "accepted") == 0;
+        sscanf(line, "exit %3d", &answer->code);
+    } else if (++answer->lines > answer->known) {
+        answer->known++;
+        take_output(answer, line + 2);
+    }
 }
 
 /* Sends until the answer has an exit status. */
@@ -149,7 +181,7 @@ static int converse(struct answer *answer, const char *input, rf_error **err)
         rf_autocall struct rf_fleet_call call = {"sudo -n richtfest fleet serve",
                                                  input,
                                                  answer->accepted ? NULL : batch->iso,
-                                                 batch->changes ? RF_FLEET_LIFETIME : READ_SECONDS,
+                                                 batch->changes ? batch->change_seconds : batch->read_seconds,
                                                  OUTPUT_MAX,
                                                  take_line,
                                                  .data = answer};
@@ -158,6 +190,7 @@ static int converse(struct answer *answer, const char *input, rf_error **err)
             return -1;
         if (answer->code >= 0)
             return 0;
+        answer->declined = !answer->accepted && call.status != RF_SSH_LOST;
         if (!answer->accepted)
             return rf_fail(err, RF_FAILED, "%s", call.complaint ?: "it did not answer the request");
         if (deadline <= 0 || answer->known > known)
@@ -175,18 +208,19 @@ bool rf_fleet_task_send(const struct rf_fleet_batch *batch, struct rf_fleet_task
         rf_fleet_envelope_text(&(struct rf_fleet_envelope){batch->signature, batch->list, request});
     rf_autoerror rf_error *error = NULL;
     size_t size;
-    rf_append(&input, "%s", task->profile ?: "");
+    rf_append(&input, "%s", has_text(task->request.action) ? task->payload : "");
     free(RF_STEAL(task->output));
     struct answer answer = {batch, task, open_memstream(&task->output, &size), .code = -1};
     if (!answer.output)
         abort(); /* out of memory, as in base/core/memory.h */
     converse(&answer, input, &error);
     fclose(answer.output);
-    rf_autofree char *why = rf_error_text(error), *last = answer.last;
+    rf_autofree char *why = rf_error_text(error);
+    task->refused = answer.declined || answer.code == RF_BAD_PROFILE || answer.code == RF_BAD_MACHINE;
     if (why)
         rf_fleet_task_fail(task, "%s", why);
     else if (answer.code != RF_OK)
-        rf_fleet_task_fail(task, "exit status %d: %s", answer.code, last ?: "no output");
+        rf_fleet_task_fail(task, "exit status %d: %s", answer.code, *answer.last ? answer.last : "no output");
     return task->state != RF_TASK_FAILED;
 }
 
@@ -197,10 +231,10 @@ static void send_one(void *data, size_t index)
         rf_fleet_task_send(batch, &batch->tasks[index]);
 }
 
-int rf_fleet_batch_read(struct rf_fleet_batch *batch, const char *action, rf_error **err)
+int rf_fleet_batch_run(struct rf_fleet_batch *batch, const char *action, rf_error **err)
 {
     if (rf_fleet_batch_sign(batch, action, err) < 0)
         return -1;
-    rf_fleet_parallel(batch->fleet->count, send_one, batch);
+    rf_fleet_parallel(batch->fleet, batch->fleet->count, send_one, batch);
     return 0;
 }

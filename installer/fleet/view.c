@@ -15,16 +15,16 @@ static const struct {
 } columns[] = {{"node", "NODE", "Node", "Server"},
                {"state", "HEALTH", "Health", "Zustand"},
                {"release", "RELEASE", "Release", "Version"},
-               {"backup", "BACKUP", "Backup age", "Sicherung vor"},
-               {"test", "TESTED", "Restore test age", "Test vor"},
+               {"backup", "BACKUP", "Backup age", "Letzte Sicherung"},
+               {"test", "TESTED", "Restore test age", "Letzter Test"},
                {"updates", "UPDATES", "Pending updates", "Offene Updates"},
                {"free", "FREE", "Free space", "Frei"},
                {"drift", "DRIFT", "Drift", "Profil weicht ab"},
                {"problem", "PROBLEM", "First problem", "Erstes Problem"}};
 
 static const char *const german[][2] = {
-    {"failed", "unbekannt"},   {"unhealthy", "gestört"}, {"warning", "Warnung"}, {"healthy", "in Ordnung"},
-    {"never", "nie"},          {"none", "keine"},        {"yes", "ja"},          {"no", "nein"},
+    {"failed", "unbekannt"},   {"unhealthy", "gestört"},       {"warning", "Warnung"}, {"healthy", "in Ordnung"},
+    {"never", "nie"},          {"none", "nicht eingerichtet"}, {"yes", "ja"},          {"no", "nein"},
     {", reboot", ", Neustart"}};
 
 static const char *word(const char *english, enum rf_language language)
@@ -40,6 +40,8 @@ static json_t *age_of(const json_t *when, enum rf_language language)
     const json_int_t age = time(NULL) - json_integer_value(when);
     if (!json_integer_value(when))
         return json_string(word(json_is_integer(when) ? "never" : "none", language));
+    if (language == RF_GERMAN)
+        return age < 2 * DAY ? json_sprintf("vor %lld Std.", age / HOUR) : json_sprintf("vor %lld Tagen", age / DAY);
     return age < 2 * DAY ? json_sprintf("%lld h", age / HOUR) : json_sprintf("%lld d", age / DAY);
 }
 
@@ -56,6 +58,8 @@ static json_t *cells_of(const json_t *row, enum rf_language language)
     const json_t *drift = json_object_get(row, "drift"), *space = json_object_get(row, "free");
     const json_t *pending = json_object_get(row, "updates_pending");
     rf_autofree char *free_text = json_is_integer(space) ? rf_size_text((uint64_t)json_integer_value(space)) : NULL;
+    if (language == RF_GERMAN && free_text && strchr(free_text, '.'))
+        *strchr(free_text, '.') = ',';
     rf_autofree char *updates = json_is_integer(pending) ? rf_format("%lld", json_integer_value(pending)) : NULL;
     json_t *cells = json_pack("{s:s,s:s,s:o}", "node", rf_json_string(row, "node"), "state",
                               word(rf_json_string(row, "state"), language), "problem", problem_of(row));
@@ -93,6 +97,7 @@ char *rf_fleet_text(const json_t *rows)
     rf_autojson json_t *table = json_array(), *totals = totals_of(rows);
     size_t widths[RF_COUNT(columns)] = {0};
     char *text = NULL;
+    size_t length = 0;
     for (size_t i = 0; i < json_array_size(rows); i++)
         json_array_append_new(table, cells_of(json_array_get(rows, i), RF_ENGLISH));
     for (size_t i = 0; i <= json_array_size(table); i++) /* the one past the end gives the headings */
@@ -103,7 +108,7 @@ char *rf_fleet_text(const json_t *rows)
         rf_autofree char *line = NULL;
         for (size_t k = 0; k < RF_COUNT(columns); k++)
             rf_append(&line, "%s%-*s", k ? "  " : "", (int)widths[k], cell(i ? json_array_get(table, i - 1) : NULL, k));
-        rf_append(&text, "%s\n", line);
+        rf_append_at(&text, &length, "%s\n", line);
     }
     rf_append(&text, "\n%lld failed, %lld unhealthy, %lld with warnings, %lld healthy\n",
               rf_json_integer(totals, "failed", 0), rf_json_integer(totals, "unhealthy", 0),
@@ -120,23 +125,50 @@ static const char style[] = "<style>\n"
                             ".nodes .healthy td:nth-child(2) { color: #1e6f2c }\n"
                             "</style>\n";
 
-static void overview(struct rf_html *html, const json_t *rows)
+static void link_cell(struct rf_html *html, const json_t *row)
+{
+    const bool ipv6 = strchr(rf_json_string(row, "host"), ':');
+    rf_html_raw(html, "<td><a href=\"https://");
+    rf_html_text(html, row, ipv6 ? "[{host}]" : "{host}");
+    rf_html_raw(html, ":9090/richtfest\" rel=\"noreferrer\">");
+    rf_html_text(html, row, "{node}");
+    rf_html_raw(html, "</a></td>\n");
+}
+
+static void problems_cell(struct rf_html *html, const json_t *summary, const json_t *problems)
+{
+    rf_html_raw(html, "<td><details>");
+    rf_html_element(html, "summary", summary, "{text}", "{text}");
+    for (size_t i = 1; i < json_array_size(problems); i++)
+        rf_html_element(html, "p", json_array_get(problems, i), "{message}", "{message}");
+    rf_html_raw(html, "</details></td>\n");
+}
+
+static void overview_row(struct rf_html *html, const json_t *row, bool link)
+{
+    rf_autojson json_t *cells = cells_of(row, html->language);
+    const json_t *problems = json_object_get(row, "problems");
+    rf_append_at(&html->text, &html->length, "<tr class=\"%s\">\n", rf_json_string(row, "state"));
+    for (size_t k = 0; k < RF_COUNT(columns); k++) {
+        rf_autojson json_t *value = json_pack("{s:s}", "text", cell(cells, k));
+        if (k == 0 && link && rf_json_string(row, "host"))
+            link_cell(html, row);
+        else if (k + 1 == RF_COUNT(columns) && json_array_size(problems) > 1)
+            problems_cell(html, value, problems);
+        else
+            rf_html_element(html, "td", value, "{text}", "{text}");
+    }
+    rf_html_raw(html, "</tr>\n");
+}
+
+static void overview(struct rf_html *html, const json_t *rows, bool links)
 {
     rf_html_raw(html, "<table class=\"nodes\">\n<thead><tr>\n");
     for (size_t k = 0; k < RF_COUNT(columns); k++)
         rf_html_element(html, "th", NULL, columns[k].english, columns[k].german);
     rf_html_raw(html, "</tr></thead>\n");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        rf_autojson json_t *cells = cells_of(json_array_get(rows, i), html->language);
-        struct rf_html line = {.language = html->language};
-        for (size_t k = 0; k < RF_COUNT(columns); k++) {
-            rf_autojson json_t *value = json_pack("{s:s}", "text", cell(cells, k));
-            rf_html_element(&line, "td", value, "{text}", "{text}");
-        }
-        rf_append(&html->text, "<tr class=\"%s\">\n%s</tr>\n", rf_json_string(json_array_get(rows, i), "state"),
-                  line.text);
-        free(line.text);
-    }
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        overview_row(html, json_array_get(rows, i), links);
     rf_html_raw(html, "</table>\n");
 }
 
@@ -148,11 +180,12 @@ static void month_section(struct rf_html *html, const json_t *month)
         {"Restore tests passed", "Bestandene Wiederherstellungstests", "{tests}"},
         {"Restore tests failed", "Fehlgeschlagene Wiederherstellungstests", "{tests_failed}"},
         {"Security update runs", "Läufe für Sicherheitsupdates", "{updates}"},
+        {"Further incidents, not listed", "Weitere, nicht aufgeführte Störungen", "{incidents_omitted}"},
         {"Counted only since", "Gezählt erst ab", "{since}"},
         {"Not available", "Nicht verfügbar", "{error}"},
         {0}};
     static const struct rf_html_field incidents[] = {
-        {"Day", "Tag", "{time}"}, {"Incident", "Störung", "{message}"}, {0}};
+        {"Day", "Tag", "{time}"}, {"Failed task", "Fehlgeschlagene Aufgabe", "{title}"}, {0}};
     rf_html_element(html, "h3", NULL, "In this month", "In diesem Monat");
     rf_html_properties(html, counts, month);
     rf_html_table(html, incidents, json_object_get(month, "incidents"));
@@ -178,8 +211,18 @@ static void node_section(struct rf_html *html, const json_t *row)
         month_section(html, json_object_get(row, "month"));
 }
 
+int rf_fleet_month_order(const char *month)
+{
+    const time_t now = time(NULL);
+    char current[sizeof("2030-01")];
+    strftime(current, sizeof(current), "%Y-%m", gmtime(&now));
+    return strcmp(month, current);
+}
+
 char *rf_fleet_html(const json_t *rows, const struct rf_fleet_page *page)
 {
+    static const struct rf_html_field exposure[] = {
+        {"Node", "Server", "{node}"}, {"Why the key may work", "Warum der Schlüssel gelten kann", "{exposure}"}, {0}};
     struct rf_html html = {.language = page->language};
     rf_autojson json_t *totals = totals_of(rows);
     const char *title = page->month ? "Monthly report {month}" : page->report ? "Status report" : "Fleet status";
@@ -190,11 +233,19 @@ char *rf_fleet_html(const json_t *rows, const struct rf_fleet_page *page)
     rf_html_element(&html, "title", totals, title, translated);
     rf_html_raw(&html, "</head>\n<body>\n");
     rf_html_element(&html, "h1", totals, title, translated);
+    if (json_object_set_new(totals, "customer", json_string(page->customer)) == 0)
+        rf_html_element(&html, "p", totals, "Customer: {customer}", "Kunde: {customer}");
     rf_html_element(
         &html, "p", totals,
         "As of {date}: {failed} failed, {unhealthy} unhealthy, {warning} with warnings, {healthy} healthy.",
         "Stand {date}: {failed} unbekannt, {unhealthy} gestört, {warning} mit Warnung, {healthy} in Ordnung.");
-    overview(&html, rows);
+    if (page->month && rf_fleet_month_order(page->month) > 0)
+        rf_html_element(&html, "p", NULL, "This month has not begun.", "Dieser Monat hat noch nicht begonnen.");
+    else if (page->month && rf_fleet_month_order(page->month) == 0)
+        rf_html_element(&html, "p", NULL, "This month is not over.", "Dieser Monat ist noch nicht zu Ende.");
+    overview(&html, rows, !page->report);
+    if (json_object_get(json_array_get(rows, 0), "exposure"))
+        rf_html_table(&html, exposure, rows);
     for (size_t i = 0; page->report && i < json_array_size(rows); i++)
         node_section(&html, json_array_get(rows, i));
     rf_html_raw(&html, "</body>\n</html>\n");

@@ -9,9 +9,13 @@ char *rf_fleet_text(const json_t *rows);
 
 struct rf_fleet_page {
     enum rf_language language;
-    bool report;       /* with a section for each node */
-    const char *month; /* of the rows' "month"; or NULL */
+    bool report;          /* with a section for each node */
+    const char *month;    /* of the rows' "month"; or NULL */
+    const char *customer; /* or NULL */
 };
+
+/* Negative, zero or positive if the month ("2030-01") is over, is the current one, or has not begun. */
+int rf_fleet_month_order(const char *month);
 
 /* One page without scripts or external resources. */
 char *rf_fleet_html(const json_t *rows, const struct rf_fleet_page *page);

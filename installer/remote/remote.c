@@ -146,6 +146,7 @@ void rf_remote_clear(struct rf_remote *remote)
     free(remote->host);
     free(remote->state);
     free(remote->confirmed);
+    free(remote->host_key);
 }
 
 void rf_remote_ssh(const struct rf_remote *remote, struct rf_ssh *ssh)

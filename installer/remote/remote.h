@@ -11,7 +11,7 @@
 #include "raid/inventory/machine.h"
 
 struct rf_remote_options {
-    const char *iso, *port, *identity, *ssh_config, *network, *timeout, *ticket, *signature;
+    const char *iso, *port, *identity, *ssh_config, *network, *timeout, *ticket, *signature, *fleet;
     bool yes, dry_run, no_wait, json;
 };
 
@@ -27,6 +27,7 @@ struct rf_remote {
     char *state;  /* directory with the live system's SSH credentials; kept until the installation has succeeded */
     struct rf_session session;
     char *confirmed; /* the disk steps that the user has confirmed, or NULL */
+    char *host_key;  /* of the node, once it is installed; or NULL */
 };
 
 /* Completes a remote whose options, profile, host and timeout are set: checks the ISO, catches SIGINT and SIGTERM. */

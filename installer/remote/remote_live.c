@@ -4,6 +4,7 @@
 #include "base/core/digest.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "base/core/units.h"
 #include "installer/live/live_remote.h"
 #include "installer/live/live_ssh.h"
@@ -279,6 +280,17 @@ static int await_node(const struct live *self, rf_error **err)
     return 0;
 }
 
+static char *preferred_key(const json_t *keys)
+{
+    const char *chosen = NULL;
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const char *key = json_string_value(json_array_get(keys, i));
+        if (key && (!chosen || strncmp(key, "ssh-ed25519 ", strlen("ssh-ed25519 ")) == 0))
+            chosen = key;
+    }
+    return chosen ? rf_printable(rf_strdup(chosen)) : NULL;
+}
+
 static void clear(struct live *self)
 {
     rf_ssh_clear(&self->ssh);
@@ -296,6 +308,7 @@ int rf_remote_live_install(struct rf_remote *remote, rf_error **err)
         return 0;
     if (follow(&self, err) < 0)
         return -1;
+    remote->host_key = preferred_key(self.host_keys);
     const int outcome = remote->options->no_wait ? 0 : await_node(&self, err);
     rf_remove_tree(remote->state, NULL);
     return outcome;

@@ -42,3 +42,16 @@ json_t *rf_actor(void)
     rf_autofree char *source = client ? rf_printable(rf_format("%.64s", client)) : NULL;
     return json_pack("{s:s,s:s*}", "admin", rf_printable(user), "source", source);
 }
+
+json_t *rf_actor_sessions(void)
+{
+    rf_autodir DIR *entries = opendir("/run/systemd/sessions");
+    json_t *sessions = json_array();
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        rf_autofree char *path = rf_format(ACTORS "/session-%s.scope", entry->d_name);
+        json_t *actor = rf_json_load(path, FILE_MAX, NULL);
+        json_object_set_new(actor, "unit", json_string(strrchr(path, '/') + 1));
+        json_array_append_new(sessions, actor);
+    }
+    return sessions;
+}

@@ -12,3 +12,6 @@ int rf_actor_record(const char *unit, const json_t *actor, rf_error **err);
 
 /* That record, or else what the environment says. Only "admin" is always there. The caller owns it. */
 json_t *rf_actor(void);
+
+/* The records of the login sessions that still have a process, each with its "unit". The caller owns the array. */
+json_t *rf_actor_sessions(void);

@@ -2,6 +2,7 @@
 #include "installer/run/application_warnings.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/version.h"
@@ -73,7 +74,7 @@ static void warn_old_pin(const struct rf_node_guest *guest, size_t index, const 
     rf_autofree char *key = rf_format("guests[%zu].recipe", index);
     rf_profile_problem(guest->node->profile, warnings, key,
                        "%s gets %s %s, which was pinned on %s and probably lacks security fixes; build the ISO with a "
-                       "current release (docs/how-to/artefacts.md)",
+                       "current release (" RF_DOCS "/how-to/artefacts.md)",
                        guest->asked->name, rf_json_string(artefact, "name"), rf_json_string(artefact, "version") ?: "",
                        pinned);
 }

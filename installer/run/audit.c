@@ -5,20 +5,20 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/printable.h"
-#include "base/http/report_queue.h"
 #include "base/run/event.h"
 #include "installer/run/actor.h"
+#include "installer/run/audit_delivery.h"
 #include "installer/run/audit_log.h"
 #include "postinstall/harden/lockout.h"
+#include "profiles/diff.h"
+#include "profiles/yaml/yaml.h"
 
 #include <stdarg.h>
 #include <string.h>
 
 #define SPOOL RF_STATE_DIR "/report-audit.spool"
-#define LOG_SPOOL RF_STATE_DIR "/report-audit-log.spool"
-#define SENT RF_STATE_DIR "/audit.sent" /* how the first entry that is not in that spool begins */
-#define SEND_ROUNDS 3
 
+enum { CHANGES_MAX = 500, MESSAGE_FULL = 1400 };
 enum { FLUSH_SECONDS = 10 }; /* short, because a joining node waits for its answer meanwhile */
 
 /* Gleaned, so that a profile with problems does not hide the event. */
@@ -57,42 +57,48 @@ void rf_audit_record(const json_t *actor, const char *action, const char *messag
         fprintf(stderr, "richtfest: warning: the audit log lacks this action: %s\n", why);
 }
 
-/* Each event has the line itself, so that the receiver can follow the chain. */
-static int send_lines(const rf_profile *profile, char *lines, rf_error **err)
-{
-    rf_autoevents rf_events *events = rf_events_new(profile->node.id);
-    rf_sink *sink = rf_sink_report(profile->report.url, LOG_SPOOL, FLUSH_SECONDS, err);
-    if (!sink)
-        return -1;
-    rf_events_add(events, sink);
-    for (char *line; (line = strsep(&lines, "\n")) && lines;) {
-        rf_autojson json_t *extra = json_pack("{s:s}", "audit", line);
-        rf_emit(events, &(struct rf_event){.step = "audit/log", .state = RF_DONE, .seconds = -1, .extra = extra});
-    }
-    return 0;
-}
-
-/* 1 if there were new entries. */
-static int send_new(const rf_profile *profile, rf_error **err)
-{
-    rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, err), *sent = rf_read_line(SENT);
-    if (!lines)
-        return -1;
-    char *head = strrchr(lines, '{'), *from = (sent ? strstr(lines, sent) : NULL) ?: lines;
-    rf_autofree char *next = rf_format("%.*s", (int)strcspn(head, "}"), head);
-    *head = '\0';
-    if (from >= head)
-        return rf_report_spool_count(LOG_SPOOL, NULL) ? send_lines(profile, head, err) : 0;
-    return send_lines(profile, from, err) < 0 || rf_write_file(SENT, next, strlen(next), 0600, err) < 0 ? -1 : 1;
-}
-
 int rf_audit_send(rf_error **err)
 {
     rf_autoprofile rf_profile *profile = stored_profile();
-    int sent = profile && profile->report.url;
-    for (int round = 0; sent > 0 && round < SEND_ROUNDS; round++) /* entries may come meanwhile */
-        sent = send_new(profile, err);
-    return sent < 0 ? -1 : 0;
+    return profile && profile->report.url ? rf_audit_deliver(profile, err) : 0;
+}
+
+json_t *rf_audit_status(const rf_profile *profile)
+{
+    rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, NULL);
+    rf_autochain struct rf_audit_chain chain = {0};
+    rf_audit_chain_read(&chain, lines ?: "");
+    const json_int_t gap = rf_audit_chain_gap(&chain, chain.acknowledged);
+    rf_autofree char *overdue = lines && profile->report.url ? rf_audit_undelivered(lines) : NULL;
+    rf_autofree char *message =
+        rf_format("entries of the audit log before number %lld are missing or altered; find the "
+                  "cause, then run 'sudo richtfest audit --acknowledge'",
+                  gap);
+    return json_pack("{s:[o*,o*]}", "problems",
+                     gap ? json_pack("{s:s,s:s,s:b}", "key", "audit/gap", "message", message, "fails", true) : NULL,
+                     overdue ? json_pack("{s:s,s:s,s:b}", "key", "audit/delivery", "message", overdue, "fails", false)
+                             : NULL);
+}
+
+/* The guests' settings name people, and the log leaves the node, so only their keys are logged. */
+void rf_audit_profile_change(const char *before, const rf_profile *after)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autonode rf_node *former = rf_yaml_read("", before, strlen(before), &ignored);
+    rf_autojson json_t *changes = former ? rf_profile_diff(former, after->document) : NULL;
+    rf_autofree char *message = NULL;
+    const size_t count = json_array_size(changes);
+    for (size_t i = 0; i < count && i < CHANGES_MAX; i++) {
+        const char *key = rf_json_string(json_array_get(changes, i), "key");
+        rf_autofree char *text = rf_profile_change_text(json_array_get(changes, i));
+        rf_append(&message, "%s %.500s", message ? ";" : "changed the profile:", strstr(key, ".settings") ? key : text);
+        if (i + 1 == CHANGES_MAX && count > CHANGES_MAX)
+            rf_append(&message, "; and %zu more", count - CHANGES_MAX);
+        else if (i + 1 < count && strlen(message) < MESSAGE_FULL)
+            continue;
+        rf_audit_record(NULL, "profile", message);
+        free(RF_STEAL(message));
+    }
 }
 
 void rf_audit(const char *action, const char *format, ...)

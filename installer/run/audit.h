@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/core/json.h"
+#include "profiles/schema/profile.h"
 
 /* Adds an entry to the audit log. `actor` is as in actor.h; NULL means this process's. */
 void rf_audit_record(const json_t *actor, const char *action, const char *message);
@@ -13,3 +14,9 @@ void rf_audit(const char *action, const char *format, ...) RF_PRINTF(2, 3);
 
 /* Sends the entries that report.url has not had yet, as events of the step "audit/log". */
 int rf_audit_send(rf_error **err);
+
+/* Logs what differs between the text of the previous profile and the new one. */
+void rf_audit_profile_change(const char *before, const rf_profile *after);
+
+/* {"problems": [{"key", "message", "fails"}]} for `status`. The caller owns it. */
+json_t *rf_audit_status(const rf_profile *profile);

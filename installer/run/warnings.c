@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/run/warnings.h"
 
+#include "base/core/installed.h"
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "base/http/fetch.h"
@@ -44,7 +45,7 @@ static void warn_repository(const rf_profile *profile, const char *key, const ch
     if (repository && *repository == '/')
         rf_profile_problem(profile, warnings, key,
                            "the node does not mount this path, and a lost server cannot be restored from it "
-                           "unattended; for a NAS, use `sftp:USER@HOST:PATH` (see docs/how-to/office.md)");
+                           "unattended; for a NAS, use `sftp:USER@HOST:PATH` (see " RF_DOCS "/how-to/office.md)");
 }
 
 /* One restic process opens both ends of a copy, and it has one pair of S3 keys. */

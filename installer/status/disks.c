@@ -96,7 +96,7 @@ static char *lack_of(const rf_profile *profile, const rf_machine *machine, unsig
     if (is_out(profile, machine, member))
         return rf_strdup("the disk dropped out of the array, and its copy of the system is stale");
     if (is_listed(disk, arrays, "masked"))
-        return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --mend`");
+        return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --repair`");
     if (is_listed(disk, arrays, "patchy"))
         return rf_strdup(
             "its member of array system has unwritable blocks, so GRUB would read stale data; replace the disk");

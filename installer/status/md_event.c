@@ -45,7 +45,7 @@ static char *fill(const char *words, const char *component)
 }
 
 /* " mismatches found: 128 (on raid level 5)" stands in the place of a component (mdadm's mdmonitor.c, check_array). Parity that was compared has to fit. That
- * mirrors differ says nothing: where nothing was ever written they may (docs/architecture.md), and where a page changed on its way (md(4)). NULL: all fits. */
+ * mirrors differ says nothing: where nothing was ever written they may (docs/reference/disk-layout.md), and where a page changed on its way (md(4)). NULL: all fits. */
 static char *mismatch_of(const struct rf_md_news *news)
 {
     unsigned sectors = 0, level = 0;

@@ -214,7 +214,7 @@ static int refuse_loss(const rf_node_model *model, rf_error **err)
         return 0;
     return rf_fail(err, RF_FAILED,
                    "backups have vanished from the repository before they expired; see 'richtfest status', find the "
-                   "cause, then run 'richtfest backup check --accept-loss'");
+                   "cause, then run 'richtfest backup check --acknowledge'");
 }
 
 char *rf_backup_check_part(void)

@@ -390,7 +390,7 @@ int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, js
         return rf_fail(
             err, RF_FAILED,
             "backups have vanished from %s before they expired, and the first repository no longer has them; "
-            "find the cause, then run 'richtfest backup copy --accept-loss'",
+            "find the cause, then run 'richtfest backup copy --acknowledge'",
             repository);
     return maintain(&self, check, details, err);
 }

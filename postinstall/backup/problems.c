@@ -2,6 +2,7 @@
 #include "postinstall/backup/problems.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
@@ -48,11 +49,11 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
     if (json_object_get(findings, "damaged"))
         add(problems, FAILS, REPOSITORY, "/damaged",
             "data in the repository is missing or unreadable, so new backups may lack it too; run 'sudo richtfest "
-            "backup check --full' on this node, and see docs/how-to/backup.md#repair-a-repository");
+            "backup check --full' on this node, and see " RF_DOCS "/how-to/backup.md#repair-a-repository");
     if (json_object_get(findings, "unreadable"))
         add(problems, FAILS, REPOSITORY, "/unreadable",
-            "the file snapshots/%s of the repository is corrupt, so a backup is missing; see "
-            "docs/how-to/backup.md#repair-a-repository",
+            "the file snapshots/%s of the repository is corrupt, so a backup is missing; see " RF_DOCS
+            "/how-to/backup.md#repair-a-repository",
             json_string_value(json_array_get(json_object_get(findings, "unreadable"), 0)));
     if (ids)
         add(problems, FAILS, REPOSITORY, "/future",
@@ -63,7 +64,7 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
     {
         add(problems, FAILS, job, "/missing",
             "backups of %s have vanished from the repository before they expired; find the cause, then run 'sudo "
-            "richtfest backup check --accept-loss'",
+            "richtfest backup check --acknowledge'",
             subject_of(job));
     }
     if (json_is_true(json_object_get(findings, "on_node")))
@@ -88,12 +89,12 @@ static void add_copy(json_t *problems, const rf_node_model *model, const char *i
         add(problems, FAILS, id, "/missing",
             "backups of %s have vanished from the off-site copy before they expired, and the first repository no "
             "longer "
-            "has them; find the cause, then run 'sudo richtfest backup copy --accept-loss'",
+            "has them; find the cause, then run 'sudo richtfest backup copy --acknowledge'",
             names);
     if (json_object_get(findings, "damaged"))
         add(problems, FAILS, id, "/damaged",
-            "backups in the off-site copy cannot be restored, because data is missing or damaged; see "
-            "docs/how-to/backup.md#repair-the-copy");
+            "backups in the off-site copy cannot be restored, because data is missing or damaged; see " RF_DOCS
+            "/how-to/backup.md#repair-the-copy");
 }
 
 static void add_backup(json_t *problems, const struct rf_node_guest *guest, const char *id, const json_t *record,

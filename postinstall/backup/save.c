@@ -2,6 +2,7 @@
 #include "postinstall/backup/save.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/conflict.h"
@@ -321,9 +322,9 @@ static void warn_of_damage(struct rf_backup *backup)
 {
     rf_autojson json_t *findings = rf_survey_findings(backup->model);
     if (json_object_get(findings, "damaged"))
-        rf_step_note(backup->env,
-                     "warning: the repository was found damaged, so this backup may lack data "
-                     "until 'richtfest backup check --full' passes; see docs/how-to/backup.md#repair-a-repository");
+        rf_step_note(backup->env, "warning: the repository was found damaged, so this backup may lack data "
+                                  "until 'richtfest backup check --full' passes; see " RF_DOCS
+                                  "/how-to/backup.md#repair-a-repository");
 }
 
 int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest, bool full, json_t *details,
@@ -358,7 +359,10 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
 
 static int stage_node(const rf_node_model *model, const char *identity, const char *stage, rf_error **err)
 {
-    static const char *const copied[] = {RF_STATE_PROFILE, RF_STATE_HANDOVER, RF_PROXY_STATE};
+    /* In this order, a rotation of the audit log during the copy loses none of its recent entries. */
+    static const char *const copied[] = {
+        RF_STATE_PROFILE,           RF_STATE_HANDOVER,          RF_PROXY_STATE,
+        RF_STATE_DIR RF_AUDIT_HEAD, RF_STATE_DIR RF_AUDIT_FILE, RF_STATE_DIR RF_AUDIT_FILE ".1"};
     rf_autofree char *path = rf_format("%s/identity.json", stage);
     for (size_t i = 0; i < RF_COUNT(copied); i++) {
         rf_autofree char *from = rf_node_path(model, "%s", copied[i]);

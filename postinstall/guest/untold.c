@@ -51,6 +51,15 @@ static char *changed(const json_t *then, const json_t *now)
     return names;
 }
 
+static int remember_admins(const struct rf_node_guest *guest, json_t *admins, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_FORMER_ADMINS_FILE);
+    rf_autojson json_t *former = rf_json_load(path, FILE_MAX, NULL) ?: json_pack("{s:[]}", "admins");
+    json_array_extend(json_object_get(former, "admins"), admins);
+    rf_autofree char *text = rf_json_text(former);
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
 /* Said before it is written down: a kill between them says it twice. */
 static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
@@ -64,6 +73,8 @@ static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err
                         "guests; apply them manually in the guest%s",
                         guest->asked->name, names, guest->recipe->name,
                         strstr(names, "node.admins") ? "; admins removed from node.admins can still log in" : "");
+    if (names && strstr(names, "node.admins") && remember_admins(guest, json_object_get(then, "admins"), err) < 0)
+        return -1;
     return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
 }
 

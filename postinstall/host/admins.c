@@ -3,6 +3,7 @@
 #include "postinstall/host/admins.h"
 
 #include "base/core/file.h"
+#include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/host/login_hook.h"
@@ -111,14 +112,20 @@ static bool password_set(const struct rf_node_admin *admin)
     return false;
 }
 
-/* By the step below. */
+json_t *rf_admins_locked(const rf_node_model *model)
+{
+    rf_autofile FILE *file = open_etc(model, "shadow");
+    json_t *names = json_object();
+    for (struct spwd *entry; file && (entry = fgetspent(file));)
+        if (entry->sp_expire == strtol(LOCKED_DAY, NULL, 10))
+            json_object_set(names, entry->sp_namp, json_true());
+    return names;
+}
+
 static bool locked(const struct rf_node_admin *admin)
 {
-    rf_autofile FILE *file = open_etc(admin->node, "shadow");
-    for (struct spwd *entry; file && (entry = fgetspent(file));)
-        if (strcmp(entry->sp_namp, admin->asked->name) == 0)
-            return entry->sp_expire == strtol(LOCKED_DAY, NULL, 10);
-    return false;
+    rf_autojson json_t *names = rf_admins_locked(admin->node);
+    return json_object_get(names, admin->asked->name);
 }
 
 static char *keys_path(const struct rf_node_admin *admin)

@@ -35,3 +35,6 @@ extern const struct rf_step_ops rf_step_admins_old;
 /* The password: generated once, set by chpasswd's standard input, handed over. It lies in a 0600 file only between generation
  * and hand-over, so that a kill never leaves a password that nobody knows. Argument: rf_node_admin. */
 extern const struct rf_step_ops rf_step_admin_password;
+
+/* {NAME: true} for each account that rf_step_admins_old has locked. The caller owns it. */
+json_t *rf_admins_locked(const rf_node_model *model);

@@ -21,8 +21,8 @@ void rf_handover_check(const rf_profile *profile, rf_problems *problems)
     if (!keys)
         rf_profile_problem(
             profile, problems, "node.admins",
-            "no admin has a key that passwords can be encrypted to; add an ssh-ed25519 or ssh-rsa key (age "
-            "does not support ecdsa or hardware-backed sk- keys)");
+            "no admin has a key that passwords can be encrypted to; add an ssh-ed25519 or ssh-rsa key to "
+            "`recipient_keys` (age does not support ecdsa or hardware-backed sk- keys)");
 }
 
 int rf_handover_encrypt(rf_runner *runner, const rf_node_model *model, const char *recipients, const char *secret,

@@ -117,6 +117,9 @@ static void append_keys(char **text, const struct rf_admin *admin)
     for (size_t i = 0; i < admin->ssh_keys_count; i++)
         if (rf_ssh_key_for_age(admin->ssh_keys[i]))
             rf_append(text, "%s\n", admin->ssh_keys[i]);
+    for (size_t i = 0; i < admin->recipient_keys_count; i++)
+        if (rf_ssh_key_for_age(admin->recipient_keys[i]))
+            rf_append(text, "%s\n", admin->recipient_keys[i]);
 }
 
 char *rf_profile_recipients(const rf_profile *profile, const struct rf_admin *admin)

@@ -45,6 +45,8 @@ struct rf_admin {
     char *name;
     char **ssh_keys;
     size_t ssh_keys_count;
+    char **recipient_keys; /* receive secrets, but neither log in nor sign */
+    size_t recipient_keys_count;
 };
 
 struct rf_size_band { /* inclusive bounds in bytes; 0: open */

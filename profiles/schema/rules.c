@@ -69,12 +69,12 @@ static void check_handover(const struct rf_rule_run *run)
     const bool encrypted = profile->storage.encryption.unlock != RF_UNLOCK_NONE;
     size_t keys = 0;
     for (size_t i = 0; i < profile->node.admins_count; i++)
-        for (size_t j = 0; j < profile->node.admins[i].ssh_keys_count; j++, keys++)
-            if (rf_ssh_key_for_age(profile->node.admins[i].ssh_keys[j]))
-                return;
-    if (keys && (profile->guests_count || encrypted))
+        keys += profile->node.admins[i].ssh_keys_count;
+    rf_autofree char *recipients = rf_profile_recipients(profile, NULL);
+    if (keys && !recipients && (profile->guests_count || encrypted))
         rf_rule_report(run, "node.admins",
-                       "none of these keys can receive %s encrypted with age; add an ssh-ed25519 or ssh-rsa key",
+                       "none of these keys can receive %s encrypted with age; add an ssh-ed25519 or ssh-rsa key to "
+                       "`recipient_keys`",
                        profile->guests_count ? "the guests' passwords, which are"
                                              : "the recovery key of `storage.encryption`, which is");
 }

@@ -30,6 +30,16 @@ static const struct rf_field admin_rows[] = {
      .help = "The admin's public keys, as lines of .pub files. Generated passwords are delivered encrypted to the "
              "ssh-ed25519 and ssh-rsa keys among them.",
      .example = "[ssh-ed25519 AAAA… name@place]"},
+    {.name = "recipient_keys",
+     .type = &rf_type_texts,
+     .offset = ADMIN(recipient_keys),
+     .count_offset = ADMIN(recipient_keys_count),
+     .min = 1,
+     .max = 20,
+     .pattern = &rf_pattern_ssh_key,
+     .fallback_note = "none",
+     .help = "Further ssh-ed25519 or ssh-rsa keys that receive passwords, but can neither log in nor sign.",
+     .example = "[ssh-ed25519 AAAA… name@place]"},
 };
 
 const struct rf_table rf_admin_table = {admin_rows, RF_COUNT(admin_rows), sizeof(struct rf_admin), 0, 0};

@@ -11,7 +11,6 @@ that was just installed, so that the installer's own overhead is a ratio of one 
 levels in levels.py.
 """
 import argparse
-import datetime
 import os
 import pathlib
 import shutil
@@ -22,6 +21,7 @@ import time
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/lab"))
+sys.path.append(str(TOP / "tests/cli"))
 
 import drives  # noqa: E402
 import failover  # noqa: E402
@@ -29,6 +29,7 @@ import check  # noqa: E402
 import backups  # noqa: E402
 import first_boot  # noqa: E402
 import fleet  # noqa: E402
+import fleet_answers  # noqa: E402
 import guests  # noqa: E402
 import imports  # noqa: E402
 import join  # noqa: E402
@@ -65,8 +66,8 @@ class Table:
         print(f"{name:<58} {value:>14}   {goal}", flush=True)
 
     def markdown(self):
-        lines = ["| figure | value | goal |", "|---|---|---|"]
-        return "\n".join(lines + [f"| {name} | {value} | {goal} |" for name, value, goal in self.rows]) + "\n"
+        lines = ["| Figure | Value |", "|---|---|"]
+        return "\n".join(lines + [f"| {name} | {value} |" for name, value, _ in self.rows]) + "\n"
 
 
 def timed(command, steps=False, **options):
@@ -295,6 +296,10 @@ def rows_fleet(table, _options, folder):
     fleet.rows(table.add, f"{folder}/fleet", PROGRAM)
 
 
+def rows_fleet_answers(table, _options, folder):
+    fleet_answers.rows(table.add, f"{folder}/fleet-answers", str(PROGRAM))
+
+
 def rows_drives(table, _options, folder):
     drives.rows(table.add, f"{folder}/drives")
 
@@ -330,7 +335,8 @@ def rows_page(table, _options, folder):
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
         "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives,
-        "restore": rows_restore, "first-boot": rows_first_boot, "fleet": rows_fleet}
+        "restore": rows_restore, "first-boot": rows_first_boot, "fleet": rows_fleet,
+        "fleet-answers": rows_fleet_answers}
 ON_REQUEST = {"quick": rows_quick, "complete-restore": rows_complete_restore, "pool-io": rows_pool_io,
               "pool-moves": rows_pool_moves, "pool-failover": rows_pool_failover}
 
@@ -339,7 +345,8 @@ def write_page(table):
     page = TOP / "docs/benchmarks.md"
     marker = "<!-- table: make bench -->\n"
     head = page.read_text(encoding="utf-8").split(marker)[0]
-    note = f"Measured {datetime.date.today()}, {os.cpu_count()} cores, accelerator {host.accelerator().name}.\n\n"
+    version = subprocess.check_output([PROGRAM, "--version"], text=True).strip()
+    note = f"{version}, {os.cpu_count()} cores, accelerator {host.accelerator().name}.\n\n"
     page.write_text(head + marker + note + table.markdown(), encoding="utf-8")
 
 

@@ -55,6 +55,6 @@ def rows(add: Callable[[str, str, str], None], folder: str, program: str) -> Non
         plain, small = floor(fleet.station, 200), status(fleet.station)[0]
         grow(2000)
         large, peak = status(fleet.station)
-    add("fleet status of 200 nodes / ssh true", f"{small:.1f} s / {plain:.1f} s = {small / plain:.2f}", "1.5")
+    add("fleet status of 200 nodes / ssh true", f"{small:.1f} s / {plain:.1f} s = {small / plain:.2f}", "1.2")
     add("fleet status of 2,000 nodes / 200", f"{large / small:.1f}", "about 10")
     add("memory with 2,000 nodes, including ssh", f"{peak / 1e6:.0f} MB", "200 MB")

@@ -3,9 +3,12 @@
 
 import concurrent.futures
 import hashlib
+import http.server
 import json
+import threading
 
 import pytest
+from prepared_fleet import chain
 
 
 def act(node):
@@ -23,7 +26,8 @@ def test_changes_are_logged_without_tokens_and_reading_is_not(node):
     node("profile", "show")
     node("guest", "list")
     assert entries(node) == []
-    node("guest", "import", "no\nbody", "https://user:secret@127.0.0.1:9/secret/a.ova?token=secret", "--unknown")
+    node("guest", "import", "no\nbody", "https://user:secret@127.0.0.1:9/secret/a.ova?token=secret",
+         "sftp://u:secret@h/httpd")
     assert [entry["action"] for entry in entries(node)] == ["command", "command-failed"]
     assert "secret" not in (node.state / "audit.jsonl").read_text()
     assert len(node("audit").stdout.splitlines()) == 2
@@ -72,3 +76,49 @@ def test_the_chain_continues_after_a_rotation(node):
     assert entries(node)[-1]["number"] == 9101 and (node.state / "audit.jsonl").read_text().count("\n") == 1
     (node.state / "audit.jsonl.1").unlink()
     entries(node, 3)
+
+
+@pytest.mark.parametrize("line", ["mail login SECRET", "user add x --password=SECRET", "user reset x SECRET",
+                                  "directory login SECRET"])
+def test_refused_arguments_are_not_logged(node, line):
+    assert node(*line.split()).returncode
+    assert entries(node)[0]["message"].split()[1:] == line.split()[:2] and "SECRET" not in json.dumps(entries(node))
+
+
+def store(node, lines):
+    (node.state / "audit.jsonl").write_text("".join(f"{line}\n" for line in lines[:-1]))
+    (node.state / "audit.head").write_text(lines[-1])
+
+
+def test_an_acknowledgement_covers_no_later_change(node):
+    store(node, chain(20))
+    log = node.state / "audit.jsonl"
+    for index in (10, 3, 3, 2, 0):  # also where an acknowledged gap is already
+        assert node("audit", "--acknowledge").returncode == 0
+        lines = log.read_text().splitlines(keepends=True)
+        log.write_text("".join(lines[:index] + lines[index + 1:]))
+        entries(node, 3)
+
+
+class Receiver(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        accepts = len(self.server.lines) < self.server.capacity
+        self.server.lines += [event["audit"]] * accepts
+        self.send_response_only(204 if accepts else 503)
+        self.end_headers()
+
+
+def test_a_long_log_is_delivered_once_despite_an_outage(node):
+    lines = chain(8500)
+    store(node, lines)
+    (node.state / "report-audit-log.spool").write_text('{"audit": "queued by release 0.2.0"}\n')
+    with http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        with (node.state / "profile.yaml").open("a") as profile:
+            profile.write(f"report: {{url: 'http://127.0.0.1:{server.server_port}/'}}\n")
+        server.lines = []
+        for server.capacity in (0, 250, 4000, 9000):
+            assert ("sent later" in node("audit-send").stderr) == (server.capacity < 9000)
+        server.shutdown()
+    assert server.lines == ["queued by release 0.2.0", *lines[:-1]]

@@ -3,12 +3,13 @@
 import base64
 import copy
 import functools
+import json
 import re
 import ssl
 
 import pytest
 import yaml
-from test_commands import COMMANDS, PROFILE, TOP, run
+from test_commands import PROFILE, TOP, run
 
 PAGES = sorted([*TOP.glob("*.md"), *(TOP / "docs").glob("**/*.md")])
 RECIPES = TOP / "postinstall/recipes"
@@ -40,10 +41,11 @@ def help_of(command):
 
 @by_name
 def test_commands_have_the_options_that_are_written(page):
-    words = "|".join(sorted(COMMANDS, key=len, reverse=True))
+    words = "|".join(sorted((row["name"] for row in json.loads(run("manual", "commands").stdout)), key=len,
+                            reverse=True))
     wrong = []
     for command, rest in re.findall(rf"(?:richtfest |`)({words})\b([^`#|>;\n]*)", page.read_text()):
-        wrong += [(command, option) for option in re.findall(r"(?<![\w-])--[a-z-]+", rest)
+        wrong += [(command, option) for option in re.findall(r"(?<![\w-])--[a-z\d-]+", rest.split(" -- ")[0])
                   if option != "--help" and not re.search(rf"{option}(?![\w-])", help_of(command))]
     assert not wrong
 

@@ -10,12 +10,12 @@ from test_commands import MACHINES, PROFILE, PROGRAM, TOP, run
 # These change something or write a file, and print at most progress and a confirmation.
 DOES_NOT_REPORT = {
     "new", "unlock", "state export", "recipe seed", "image customize", "image netboot",
-    "guest console", "guest export", "guest import", "guest resize", "guest delete",
+    "guest console", "guest resize", "guest delete",
     "guest cdrom", "guest clone", "pool login", "pool start", "pool prune", "pool forget",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
-    "cluster drain", "cluster maintain", "cluster witness", "ha promote", "alerts test", "alerts login",
+    "cluster maintain", "cluster witness", "ha promote", "alerts login",
     "mail login", "directory login", "backup login", "backup confirm", "backup key", "backup restic",
-    "root rollback", "root prune", "root good", "fleet trust", "profile flatten",
+    "root rollback", "root prune", "root good", "fleet trust", "fleet ssh", "profile flatten",
 }  # fmt: skip
 WRONG = PROFILE.read_text().replace("level: raid1", "level: raid7")
 
@@ -72,3 +72,25 @@ def test_secrets_show(node):
     (node.state / "handover").mkdir()
     (node.state / "handover/dc1.age").write_text("sealed\n")
     assert json.loads(node("secrets", "show", "--json").stdout) == [{"name": "dc1", "age": "sealed\n"}]
+
+
+@pytest.mark.parametrize("line", ["guest export nobody /run/x", "guest import nobody /run/x", "cluster drain n9 --undo"])
+def test_a_failed_operation_ends_with_an_event(node, line):
+    done = node(*line.split(), "--json")
+    events = [json.loads(text) for text in done.stdout.splitlines()]
+    assert [event["state"] for event in events] == ["started", "failed"] and events[1]["code"] == done.returncode
+
+
+def test_the_alert_password_goes_only_to_its_server(node):
+    def error(server):
+        profile.write_text(f"{original}monitoring: {{email: {{server: '{server}', user: u, from: a@b.example, "
+                           "to: [c@b.example]}}\n")
+        (result,) = json.loads(node("alerts", "test", "--json").stdout)
+        return result["error"]
+
+    profile = node.state / "profile.yaml"
+    original = profile.read_text()
+    (node.state / "alerts").mkdir()
+    (node.state / "alerts/email").write_text("stored by release 0.2.0")
+    assert "alerts login" not in error("smtp://127.0.0.1:1") + error("smtps://127.0.0.1:2")
+    assert "is for 'u' at 127.0.0.1" in error("smtp://127.0.0.2:1")

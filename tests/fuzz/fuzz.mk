@@ -10,6 +10,7 @@ FUZZ_SOURCES  := $(filter profiles/% postinstall/catalog/% postinstall/office/ro
   $(patsubst %,raid/disk/%.c,arrays consent fit foreign layout level match) raid/plan.c \
   raid/inventory/machine_json.c raid/inventory/superblock.c image/medium/region.c installer/run/cmdline.c \
   postinstall/cluster/keys.c postinstall/cluster/ticket.c installer/fleet/request.c installer/run/audit_log.c \
+  installer/run/audit_chain.c \
   postinstall/guest/image_header.c $(patsubst %,postinstall/import/%.c,appliance appliance_pve disk_source ova ovf pve_config vma)
 FUZZ_OBJECTS  := $(FUZZ_SOURCES:%.c=$(FUZZ_BUILD)/%.o)
 

@@ -27,8 +27,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         open_envelope(&envelope);
     rf_sha256(text, strlen(text), digest);
     open_envelope(&(struct rf_fleet_envelope){.list = digest, .request = text});
-    rf_autojson json_t *entries = rf_audit_entries(text);
+    rf_autochain struct rf_audit_chain chain = {.limit = 3};
+    rf_audit_chain_read(&chain, text);
+    rf_autojson json_t *entries = rf_audit_chain_entries(&chain);
     rf_autofree char *line = rf_audit_entry_text(json_array_get(entries, 0));
-    REQUIRE(!strpbrk(line, "\n\033") && rf_audit_gap(text) >= 0);
+    REQUIRE(!strpbrk(line, "\n\033") && rf_audit_chain_gap(&chain, NULL) >= 0);
     return 0;
 }

@@ -13,7 +13,6 @@ import uuid
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
@@ -22,6 +21,7 @@ from richtfest_lab.nodes.container_node import STATE, in_network
 from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, SERVER, Site
 from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.nodes.workstation import Workstation, fingerprint
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 NODES = ("n1", "n2", "n3")
@@ -129,6 +129,84 @@ def test_one_change_removes_an_admin_from_all_nodes(fleet):
     assert station.results("apply", *YES) == dict.fromkeys(NODES, "unchanged")
     entry = [entry for entry in fleet.audit() if entry["message"].startswith("fleet apply")][-1]
     assert (entry["admin"], entry["key"], entry["source"]) == ("anna", fingerprint(fleet.key.public), SERVER)
+
+
+@contextlib.contextmanager
+def offline(fleet, number):
+    config = fleet.station.config.read_text()
+    fleet.station.config.write_text(f"Host n{number}.test.example\n Port 23\n HostName 127.0.0.1\nHost *\n{config}")
+    try:
+        yield
+    finally:
+        fleet.station.config.write_text(config)
+
+
+def test_removing_an_admin_names_the_nodes_where_the_key_may_work(fleet):
+    station, former = fleet.station, fingerprint(fleet.keys["bernd"].public)
+    broken = fleet.nodes[1]
+    fleet.keys["carla"] = Key(fleet.folder, "carla")
+    fleet.share(["carla", "anna", "bernd"])
+    broken.run("groupadd", "carla")  # so that useradd fails
+    station.run("apply", *YES, status=3)
+    assert "another admin" in station.run("remove-admin", "anna", *YES, status=2).stderr
+    with offline(fleet, 3):
+        rows = station.rows("remove-admin", "bernd", *YES, "--replace-secrets", status=3)
+        assert set(station.rows("status", "--key", former, status=3)) == {"n1", "n3"}
+    assert {node: row["result"] for node, row in rows.items()} == {"n1": "failed", "n2": "done", "n3": "failed"}
+    assert rows["n1"]["exposure"] == ["cannot tell: the node's last run did not succeed"]
+    assert [fleet.ssh("true", "bernd", number).returncode for number in (1, 2, 3)] == [255, 255, 0]
+    assert "carla" not in fleet.profiles()[1] and "bernd" not in (station.directory / "base.yaml").read_text()
+    assert any(f"node.admins[bernd].ssh_keys[]: {former} -> (not set)" in entry["message"] for entry in fleet.audit(2))
+
+    broken.run("groupdel", "carla")
+    assert station.results("remove-admin", "bernd", *YES, "--replace-secrets") == {"n1": "done", "n2": "unchanged",
+                                                                                   "n3": "done"}
+    assert all([entry["action"] for entry in fleet.audit(number)].count("admin-revoke") == 1 for number in (1, 2, 3))
+
+
+def test_a_key_outside_the_profile_is_found(fleet):
+    def exposure():
+        rows = fleet.station.rows("status", "--key", fingerprint(key.public), status=None)
+        return {node: " ".join(row["exposure"]) for node, row in rows.items()}
+
+    key, node = Key(fleet.folder, "spare"), fleet.nodes[2]
+    assert exposure() == {}
+    fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", number=2, text=f'from="192.0.2.0/24"\t{key.public}\n')
+    assert exposure() == {"n2": "it is in /home/anna/.ssh/authorized_keys"}
+    argv = fleet.station.ssh_argv("n2", "n2.test.example", f"-i{key.path}", "rm .ssh/authorized_keys; echo; cat")
+    with subprocess.Popen([*fleet.station.inside, *argv], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as session:
+        session.stdout.readline()
+        node.run(*exposure()["n2"].split("'")[1].split())
+    wait_for(lambda: not exposure(), "the session's end", 30)
+
+
+def test_polling_does_not_fill_the_audit_log(fleet):
+    assert fleet.station.run("ssh", "n1", "--", "id", "-un").stdout == "anna\n"
+    before = fleet.audit()
+    fleet.station.run("status", status=None)
+    assert fleet.audit() == before
+
+
+def test_an_undelivered_audit_log_raises_an_alert(fleet):
+    def alerts():
+        node.run("richtfest", "audit-send")
+        return node.run("richtfest", "alerts", "list", "--json", check=False).stdout
+
+    node, profile = fleet.nodes[2], fleet.profiles()[1]
+    assert "audit/" not in alerts()
+    node.path(PROFILE).write_text(profile.replace(":8080", ":8081"))
+    with node.path(LOG).open("a") as log:
+        log.write(node.path(f"{STATE}/audit.head").read_text().replace("}", ',"time":1,"action":"old","message":""}'))
+    assert "audit/delivery" in alerts()
+    node.path(PROFILE).write_text(profile)
+    assert "audit/" not in alerts()
+
+
+def test_a_nodes_error_names_the_shared_file(fleet):
+    with (fleet.station.directory / "base.yaml").open("a") as shared:
+        shared.write("guests: [{name: web, recipe: unheard-of}]\n")
+    text = fleet.station.run("plan", "--only=n1", status=3).stdout
+    assert "base.yaml:5:" in text and STATE not in text
 
 
 def test_a_bad_first_node_leaves_the_others_untouched(fleet):
@@ -257,6 +335,12 @@ def test_a_key_in_the_agent_signs(fleet):
     assert "done: n1 n2 n3" in done.stdout, done.stderr
 
 
+def test_the_key_of_the_ssh_configuration_signs(fleet):
+    done = subprocess.run(fleet.station.argv("pull"), env={**fleet.station.environment, "HOME": str(fleet.folder)},
+                          text=True, capture_output=True)
+    assert "done: n1 n2 n3" in done.stdout, done.stderr
+
+
 def test_logins_and_exports_are_logged_and_reported(fleet):
     def reported():
         return {event["audit"] for event in fleet.reports.find("audit/log") if event["machine"] == "n1"}
@@ -292,6 +376,8 @@ def test_a_gap_and_a_rewritten_log_are_reported(fleet):
     assert "audit/gap" in [problem["key"] for problem in station.rows("status", status=3)["n3"]["problems"]]
     assert "audit/gap" in node.run("richtfest", "alerts", "list", "--json", check=False).stdout
     node.run("richtfest", "audit", "--acknowledge")
+    station.run("audit", status=3)  # root's word is not enough
+    station.run("audit", "--only=n3", "--acknowledge")
     station.run("audit")
     node.run("rm", LOG, f"{STATE}/audit.head")
     assert "this workstation has seen" in station.rows("audit", status=3)["n3"]["message"]
@@ -306,7 +392,8 @@ def test_the_report_counts_one_month(fleet):
                            + "\n" for day, step, state in events) + log.read_text())
     rows = fleet.station.rows("status", "--month=2020-02", status=3)
     assert rows["n2"]["month"] == {"backups": 1, "backups_failed": 2, "tests": 1, "tests_failed": 0, "updates": 1,
-                                   "incidents": [{"time": "2020-02-02", "message": "backup/crm: full"}]}
+                                   "incidents": [{"time": "2020-02-02", "title": "backup/crm",
+                                                  "message": "backup/crm: full"}]}
     assert rows["n1"]["month"]["since"] > "2020-03"
 
 
@@ -331,6 +418,14 @@ def test_a_cluster_is_changed_through_its_leader(fleet, cluster, files):
     assert all(zone in node.path(PROFILE).read_text() for node in cluster)
     assert [row["drift"] for row in fleet.station.rows("status", "--only=n[56]", status=None).values()] == [[], []]
     assert {entry["admin"] for entry in fleet.audit(6) if entry["action"] == "login"} == {"anna"}  # not the members
+
+
+@pytest.mark.slow
+def test_an_admin_is_removed_from_a_cluster(fleet, cluster):
+    fleet.file(5).write_text(OWN.format(5) + CLUSTER)
+    rows = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", "--wait=120", "--replace-secrets")
+    assert [(row["result"], row.get("secrets_replaced")) for row in rows.values()] == [("done", True), ("done", None)]
+    assert all("Permission denied" in fleet.ssh("true", "bernd", number).stderr for number in (5, 6))
 
 
 @pytest.fixture(scope="module")

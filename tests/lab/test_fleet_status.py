@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The workstation over real SSH, against nodes that hang, lie or are someone else."""
 
+import concurrent.futures
+import subprocess
+
 import pytest
 
-from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.recorded_fleet import RecordedFleet, answer
 from richtfest_lab.nodes.workstation import fingerprint
 from richtfest_lab.page.browser import chromium
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 MARKUP = "<script>document.title='x'</script><img src=x> {host} `a` %s"
@@ -50,7 +54,7 @@ def test_a_node_without_a_credible_answer_is_a_failed_row(fleet):
     (fleet.station.directory / "typo.yaml").write_text("richtfest: 1\nnode: [")
     expected = {node: text for node, (_, text) in cases.items()} | {
         "off": "Connection refused", "new": "host key is unknown", "swapped": "host key has changed",
-        "twice": "both have this node id", "typo.yaml": "typo.yaml:"}
+        "twice": "has the same node id", "typo.yaml": "typo.yaml:"}
     rows = fleet.station.rows("status", "--timeout=120", status=3)
     assert list(rows) == [*sorted(expected), "good"] and rows["good"]["state"] == "healthy"
     for node, text in expected.items():
@@ -97,7 +101,9 @@ def test_the_worst_node_comes_first_and_its_text_stays_text(fleet, tmp_path):
             page.driver.save_screenshot(f"{LOGS}/{name}.png")
             text = page.driver.execute_script("return document.body.innerText")
             assert MARKUP in text and ("bakery" in text) == (not options)
-            assert page.driver.execute_script("return document.querySelectorAll('script, [src], [href]').length") == 0
+            assert page.driver.execute_script("return document.querySelectorAll('script, [src], link').length") == 0
+            links = page.driver.execute_script("return [...document.links].map(link => link.href)")
+            assert ("https://bakery.test.example:9090/richtfest" in links) == (not options)
 
 
 def accepting(node, script):
@@ -133,3 +139,23 @@ def test_the_second_stage_has_five_nodes(fleet):
     for number in range(1, 8):
         fleet.add(f"n{number}", accepting(f"n{number}", f"echo exit {0 if number == 1 else 3}"))
     assert [row["result"] for row in roll_out(fleet).values()] == ["done", *["failed"] * 5, "untouched"]
+
+
+def test_a_rollout_logs_in_once_and_leaves_no_connection(fleet, tmp_path):
+    for node in ("n1", "n2"):
+        fleet.add(node, accepting(node, "echo exit 0"))
+    roll_out(fleet, status=0)
+    assert (tmp_path / "sshd.log").read_text().count("Accepted publickey") == 2
+    wait_for(lambda: not subprocess.check_output([*fleet.station.inside, "ss", "-Htn", "state", "established"]),
+             "the connections to end", 30)
+
+
+def test_a_shared_connection_does_not_hide_a_dead_sshd(fleet, tmp_path):
+    fleet.add("n1", accepting("n1", "touch /mnt/began; until [ -e /mnt/closed ]; do sleep 0.1; done; echo exit 0"))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        rollout = pool.submit(roll_out, fleet, "--wait=1", "--change-timeout=120")
+        wait_for((tmp_path / "began").exists, "the request", 60)
+        subprocess.run([*fleet.station.inside, "nft", "-f", "-"], text=True, check=True,
+                       input="table ip t {\nchain c { type filter hook input priority 0; tcp flags == syn reject; }\n}")
+        (tmp_path / "closed").touch()
+        assert "no new SSH connection" in rollout.result()["n1"]["message"]

@@ -14,7 +14,6 @@ import time
 
 import pytest
 
-from conftest import KEPT, LOGS
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
                               assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
                               kill_restore, restic, run_backup_timer)
@@ -32,6 +31,7 @@ from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import compose_sample, recipe_lab
 from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.inputs.copies import Copies, version_of
+from richtfest_lab.inputs.keys import Key
 from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.inputs.staff import LARGE_IMPORT, LARGE_IMPORT_USERS
 from richtfest_lab.network.httpd import Server
@@ -43,6 +43,7 @@ from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES,
 from richtfest_lab.nodes.customer import GUESTS, NO_DISKS, REPOSITORY, WITHOUT_NEXTCLOUD, customer_node
 from richtfest_lab.nodes.workstation import Workstation
 from richtfest_lab.page.browser import chromium
+from richtfest_lab.suite import KEPT, LOGS
 
 pytestmark = pytest.mark.long
 needs_nextcloud = pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")
@@ -330,7 +331,7 @@ def test_deleted_snapshots_raise_an_alert(node, provider, backed_up):
     with alerted(node, provider, an_hour_later) as expect:
         node.run("sh", "-ec", f"rm {REPOSITORY}/snapshots/*")
         expect("backup-node/missing", *(f"backup/{name}/missing" for name in GUESTS))
-        node.succeed("backup", "check", "--accept-loss")
+        node.succeed("backup", "check", "--acknowledge")
 
 
 def test_a_snapshot_from_the_future_raises_an_alert(node, provider, backed_up):
@@ -526,6 +527,15 @@ def test_the_provider_manages_the_node_from_a_workstation(node, backed_up, progr
     assert row["backup"] >= int(began) and row["month"]["backups"] >= len(GUESTS)
     assert {guest["name"] for guest in row["guests"] if guest["healthy"]} == set(GUESTS)
     assert "fleet backup" in station.run("audit", "--timeout=120").stdout
+    assert "updates.at: (not set) -> 03:15" in node.succeed("backup", "restic", "--", "dump", f"--host=node.{name}",
+                                                            "latest", "/audit.jsonl")
+    spare = Key(tmp_path, "leaver").public
+    with (station.directory / "shared.yaml").open("a") as shared:
+        shared.write(f"node: {{admins: [{{name: leaver, ssh_keys: [{spare}]}}]}}\n")
+    station.run("apply", "--yes", "--timeout=120")
+    assert spare in node.in_guest("dc1", "cat", "/home/leaver/.ssh/authorized_keys").stdout
+    assert station.results("remove-admin", "leaver", "--yes", "--timeout=120") == {name: "done"}
+    assert spare not in node.in_guest("dc1", "cat", "/home/leaver/.ssh/authorized_keys").stdout
 
 
 def test_the_terminal_server_repairs_a_keytab_with_a_wrong_key_version(node, office, tmp_path):

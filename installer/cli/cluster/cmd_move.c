@@ -2,6 +2,7 @@
 /* richtfest guest move and cluster drain. */
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/rpc/move_client.h"
@@ -36,6 +37,7 @@ static const struct rf_option move_known[] = {
 static const struct rf_option drain_known[] = {
     MOVE_OPTIONS,
     RF_OPTION_FLAG(struct options, undo, "undo", "let the node take guests again; moves none back"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 
 /* Returns the words, or NULL after a usage message. */
@@ -165,13 +167,23 @@ const struct rf_subcommand rf_cmd_guest_move = {
     .run = move,
 };
 
+static int move_with_event(struct rf_step_env *env, const struct rf_move_request *request, rf_error **err)
+{
+    if (rf_move_dispatch(env, request, err) < 0)
+        return -1;
+    rf_autofree char *outcome = outcome_of(request);
+    rf_emit_message(env->events, RF_PROGRESS, "%s", outcome);
+    return 0;
+}
+
 static int drain_node(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_drain *drain = arg;
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster || rf_drain_run(cluster, env, drain, err) < 0)
         return -1;
-    printf("%s is drained\n", drain->node);
+    if (drain->move == move_and_report)
+        printf("%s is drained\n", drain->node);
     fflush(stdout);
     return 0;
 }
@@ -196,15 +208,20 @@ static int drain(const struct rf_subcommand *self, int argc, char **argv)
     if (!words)
         return RF_USAGE;
     job.node = words[0];
-    if (options.undo)
-        return undo_drain(job.node, &error) < 0 ? rf_say_error(error) : RF_OK;
-    const struct task task = {{"drain", job.node, again}, drain_node, &job, false, NULL};
+    if (options.undo) {
+        rf_events *events = options.json ? rf_guest_events_begin() : NULL;
+        undo_drain(job.node, &error);
+        return rf_guest_events_end(events, error);
+    }
+    if (options.json)
+        job.move = move_with_event;
+    const struct task task = {{"drain", job.node, again}, drain_node, &job, options.json, NULL};
     return run_task(&task);
 }
 
 const struct rf_subcommand rf_cmd_cluster_drain = {
     .name = "cluster drain",
-    .usage = "NODE [--offline | --allow-offline] [--drop-snapshots] [--bandwidth SIZE] | NODE --undo",
+    .usage = "NODE [--offline | --allow-offline] [--drop-snapshots] [--bandwidth SIZE] [--json] | NODE --undo",
     .summary = "move all guests and the leadership away from a member",
     .options = drain_known,
     .help = "Each guest goes to the member with the most free memory that accepts it. The node takes no guests until\n"

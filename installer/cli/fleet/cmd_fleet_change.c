@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest fleet plan, apply, update, backup, deploy. */
 #include "base/core/memory.h"
-#include "base/core/printable.h"
+#include "image/medium/image.h"
 #include "image/medium/isofile.h"
 #include "image/medium/region.h"
 #include "installer/cli/fleet/fleet_command.h"
+#include "installer/fleet/exposure.h"
+#include "installer/fleet/plan.h"
 #include "installer/fleet/rollout.h"
+#include "installer/fleet/status.h"
 
 #include <string.h>
 
-#define ROLLOUT_OPTIONS                                                                                                \
-    RF_FLEET_OPTIONS, RF_FLEET_FLAG(yes, "yes", "do not ask for confirmation"),                                        \
-        RF_FLEET_TEXT(wait, "wait", "SECONDS", "give a node this long to return and to recover (default: 900)")
 #define ROLLOUT_HELP                                                                                                   \
     "Changes one node, then five at a time, and stops at the first that fails or gets worse. Repeat the command to\n"  \
     "resume. Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n"
@@ -30,44 +30,28 @@ static int roll_out(struct rf_fleet_command *command, const char *action, const 
     if (count && !command->options.yes && !rf_fleet_confirm(question, "--yes"))
         return RF_BAD_MACHINE;
     fflush(stdout);
-    return rf_rollout(&command->batch, action, &error) < 0 ? rf_say_error(error)
-                                                           : rf_fleet_command_end(command, details);
-}
-
-/* The steps end at the empty line before the profile's summary. */
-static json_t *show_plan(const struct rf_fleet_task *task, FILE *out)
-{
-    json_t *drift = json_object_get(task->node->row, "drift");
-    rf_autofree char *steps = rf_printable_lines(rf_strdup(task->output ?: "It gets the profile from its cluster."));
-    char *summary = strstr(steps, "\n\nGuest ") ?: strstr(steps, "\n\nBackups: ");
-    if (summary)
-        *summary = '\0';
-    fprintf(out, "%s: %s", task->node->id, json_array_size(drift) ? "changes" : "repeats its unfinished run");
-    for (size_t i = 0; i < json_array_size(drift); i++)
-        fprintf(out, "%s %s", i ? "," : "", json_string_value(json_array_get(drift, i)));
-    rf_autofree char *indented = rf_replace(steps, "\n", "\n  "); /* so that it cannot pose as another node's plan */
-    fprintf(out, "\n  %s\n\n", indented);
-    return json_pack("{s:O,s:s}", "drift", drift, "plan", steps);
+    /* A backup breaks nothing, and one customer's failure must not cost the others theirs. */
+    const int outcome = strcmp(action, "backup") == 0 ? rf_fleet_command_change_all(command, action, &error)
+                                                      : rf_rollout(&command->batch, action, &error);
+    return outcome < 0 ? rf_say_error(error) : rf_fleet_command_end(command, details);
 }
 
 static int plan_and_apply(const struct rf_subcommand *self, int argc, char **argv)
 {
-    rf_autofleetcommand struct rf_fleet_command command = {0};
-    rf_autojson json_t *plans = json_object();
+    rf_autofleetcommand struct rf_fleet_command command = {.untouched =
+                                                               self == &rf_cmd_fleet_plan ? "would change" : NULL};
     rf_error *error = NULL;
     bool refused = false;
     const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
-    if (code != RF_OK)
-        return code;
-    rf_fleet_command_ask(&command);
+    if (code != RF_OK || rf_fleet_command_ask(&command, &error) < 0)
+        return code ?: rf_say_error(error);
     rf_rollout_profiles(&command.batch);
-    if (rf_fleet_batch_read(&command.batch, "plan", &error) < 0)
+    rf_autojson json_t *plans = rf_fleet_plans(&command.batch, command.options.json ? stderr : stdout, &error);
+    if (!plans)
         return rf_say_error(error);
     for (size_t i = 0; i < command.fleet.count; i++) {
         const struct rf_fleet_task *task = &command.batch.tasks[i];
-        refused |= task->node->problem || (task->profile && task->failure);
-        if (task->state == RF_TASK_UNTOUCHED || task->output)
-            json_object_set_new(plans, task->node->id, show_plan(task, command.options.json ? stderr : stdout));
+        refused |= task->node->problem || (task->payload && task->failure);
     }
     return self == &rf_cmd_fleet_plan || refused ? rf_fleet_command_end(&command, plans)
                                                  : roll_out(&command, "apply", plans);
@@ -90,6 +74,30 @@ static int check_iso(const char *iso, rf_error **err)
                    iso);
 }
 
+/* The node checks this too, but only after the upload. */
+static int check_signer(const struct rf_fleet_batch *batch, rf_error **err)
+{
+    rf_autojson json_t *inspected = NULL;
+    if (rf_image_inspect_json(&(struct rf_inspect_options){.iso = batch->iso}, &inspected, err) < 0)
+        return -1;
+    const char *key = rf_json_string(json_object_get(inspected, "signature"), "key");
+    for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++)
+        if (!task->failure && !rf_fleet_accepts_signer(task->node, key))
+            rf_fleet_task_fail(task, "its `updates.signers` refuses the ISO, which %s%s",
+                               key ? "is signed by " : "has no valid signature", key ?: "");
+    return 0;
+}
+
+static void skip_without_backups(const struct rf_fleet_batch *batch)
+{
+    for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
+        if (rf_fleet_row_is(task->node->row, "failed") || json_is_true(json_object_get(task->node->row, "backs_up")))
+            continue;
+        rf_fleet_task_fail(task, "it has no backups, because its stored profile has no `backup` section");
+        task->state = RF_TASK_SKIPPED;
+    }
+}
+
 static int change(const struct rf_subcommand *self, int argc, char **argv)
 {
     rf_autofleetcommand struct rf_fleet_command command = {0};
@@ -97,19 +105,22 @@ static int change(const struct rf_subcommand *self, int argc, char **argv)
     const int code = rf_fleet_command_open(&command, self, argc, argv, self == &rf_cmd_fleet_deploy ? "an ISO" : NULL);
     if (code != RF_OK)
         return code;
-    command.batch.iso = command.argument;
+    command.batch.iso = *command.arguments;
     if (command.batch.iso && check_iso(command.batch.iso, &error) < 0)
         return rf_say_error(error);
     rf_autofree char *action = rf_format("%s%s", strchr(self->name, ' ') + 1, command.options.reboot ? "-reboot" : "");
-    rf_fleet_command_ask(&command);
+    if (rf_fleet_command_ask(&command, &error) < 0 || (command.batch.iso && check_signer(&command.batch, &error) < 0))
+        return rf_say_error(error);
+    if (self == &rf_cmd_fleet_backup)
+        skip_without_backups(&command.batch);
     return roll_out(&command, action, NULL);
 }
 
 static const struct rf_option plan_options[] = {RF_FLEET_OPTIONS, {0}};
-static const struct rf_option rollout_options[] = {ROLLOUT_OPTIONS, {0}};
+static const struct rf_option rollout_options[] = {RF_FLEET_CHANGE_OPTIONS, {0}};
 static const struct rf_option reboot_options[] = {
     RF_FLEET_FLAG(reboot, "reboot", "reboot each node that requires it, and wait for its guests"),
-    ROLLOUT_OPTIONS,
+    RF_FLEET_CHANGE_OPTIONS,
     {0}};
 
 const struct rf_subcommand rf_cmd_fleet_plan = {
@@ -144,7 +155,8 @@ const struct rf_subcommand rf_cmd_fleet_backup = {
     .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
     .summary = "back up the nodes' guests now",
     .options = rollout_options,
-    .help = ROLLOUT_HELP,
+    .help = "Skips nodes without a `backup` section, and continues after a failure.\n"
+            "Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n",
     .run = change,
 };
 

@@ -2,7 +2,7 @@
 /* richtfest fleet status. */
 #include "base/core/memory.h"
 #include "installer/cli/fleet/fleet_command.h"
-#include "installer/fleet/identity.h"
+#include "installer/fleet/exposure.h"
 #include "installer/fleet/month.h"
 #include "installer/fleet/status.h"
 #include "installer/fleet/view.h"
@@ -15,7 +15,8 @@ static const struct rf_option known[] = {
     RF_FLEET_FLAG(html, "html", "print one self-contained page; with --only, a report with details"),
     RF_FLEET_TEXT(month, "month", "YYYY-MM", "add that month's backups, tests and incidents to --html or --json"),
     RF_FLEET_TEXT(language, "language", "en|de", "write the page in English (default) or German"),
-    RF_FLEET_TEXT(key, "key", "FINGERPRINT", "list only the nodes that trust this admin key, or that cannot tell"),
+    RF_FLEET_TEXT(customer, "customer", "NAME", "name this customer in the report"),
+    RF_FLEET_LIST(keys, "key", "FINGERPRINT", "list only the nodes where this SSH key may work; may be repeated"),
     {0}};
 
 static const char *option_mistake(const struct rf_fleet_options *options)
@@ -28,8 +29,8 @@ static const char *option_mistake(const struct rf_fleet_options *options)
         return "--month requires --html or --json";
     if (options->language && strcmp(options->language, "en") != 0 && strcmp(options->language, "de") != 0)
         return "--language needs en or de";
-    if (options->key && (strncmp(options->key, "SHA256:", strlen("SHA256:")) != 0 || strlen(options->key) != 50))
-        return "--key needs a whole fingerprint, as 'ssh-keygen -l -f KEY.pub' prints it";
+    if (options->customer && !options->html)
+        return "--customer requires --html";
     return NULL;
 }
 
@@ -37,8 +38,10 @@ static const char *option_mistake(const struct rf_fleet_options *options)
 static int add_month(struct rf_fleet_command *command, rf_error **err)
 {
     int failed = 0;
+    if (rf_fleet_month_order(command->options.month) > 0)
+        fprintf(stderr, "richtfest: warning: the month %s has not begun\n", command->options.month);
     rf_fleet_batch_open(&command->batch);
-    if (rf_fleet_batch_read(&command->batch, "events", err) < 0)
+    if (rf_fleet_batch_run(&command->batch, "events", err) < 0)
         return -1;
     for (size_t i = 0; i < command->fleet.count; i++) {
         const struct rf_fleet_task *task = &command->batch.tasks[i];
@@ -51,12 +54,26 @@ static int add_month(struct rf_fleet_command *command, rf_error **err)
     return failed;
 }
 
-static void keep_trusting(json_t *rows, const char *key)
+static void keep_exposed(const struct rf_fleet *fleet, const struct rf_argv *fingerprints, json_t *rows)
 {
-    for (size_t i = json_array_size(rows); i-- > 0;) {
-        const json_t *row = json_array_get(rows, i);
-        if (json_is_array(json_object_get(row, "admins")) && !rf_fleet_row_has_key(row, key))
+    rf_autojson json_t *keys = json_object();
+    for (size_t i = 0; i < fingerprints->count; i++)
+        json_object_set(keys, fingerprints->words[i], json_true());
+    for (size_t i = 0; i < fleet->count; i++)
+        json_object_set_new(fleet->nodes[i].row, "exposure", rf_fleet_exposure(&fleet->nodes[i], keys, NULL));
+    for (size_t i = json_array_size(rows); i-- > 0;)
+        if (!json_array_size(json_object_get(json_array_get(rows, i), "exposure")))
             json_array_remove(rows, i);
+    rf_fleet_say_left_out(fleet);
+}
+
+static void print_exposure(const json_t *rows, size_t asked)
+{
+    printf("\nThe key may work on %zu of %zu nodes.\n", json_array_size(rows), asked);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i), *reasons = json_object_get(row, "exposure");
+        for (size_t k = 0; k < json_array_size(reasons); k++)
+            printf("%s: %s\n", rf_json_string(row, "node"), json_string_value(json_array_get(reasons, k)));
     }
 }
 
@@ -68,19 +85,26 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
     if (code != RF_OK || option_mistake(options))
         return code ?: rf_say_usage(self, "%s", option_mistake(options));
+    if (options->month && rf_fleet_connections_open(&command.fleet.connections, &error) < 0)
+        return rf_say_error(error);
     rf_fleet_ask_all(&command.fleet);
     const int incomplete = options->month ? add_month(&command, &error) : 0;
     if (incomplete < 0)
         return rf_say_error(error);
     rf_autojson json_t *rows = rf_fleet_rows(&command.fleet);
-    if (options->key)
-        keep_trusting(rows, options->key);
+    if (options->keys.count)
+        keep_exposed(&command.fleet, &options->keys, rows);
     const struct rf_fleet_page page = {strcmp(options->language ?: "", "de") == 0 ? RF_GERMAN : RF_ENGLISH,
-                                       options->only || options->month, options->month};
+                                       options->only.count || options->month || options->customer, options->month,
+                                       options->customer};
     rf_autofree char *text =
         options->html ? rf_fleet_html(rows, &page) : (options->json ? rf_json_text : rf_fleet_text)(rows);
     fputs(text, stdout);
+    if (options->keys.count && !options->html && !options->json)
+        print_exposure(rows, command.fleet.count);
     const json_t *worst = json_array_get(rows, 0);
+    if (options->keys.count && worst)
+        return RF_FAILED;
     return incomplete || rf_fleet_row_is(worst, "failed") || rf_fleet_row_is(worst, "unhealthy") ? RF_FAILED : RF_OK;
 }
 
@@ -90,6 +114,6 @@ const struct rf_subcommand rf_cmd_fleet_status = {
     .summary = "show the health, backups, updates and drift of all nodes, worst first",
     .options = known,
     .help = "DIR holds the nodes' profiles and known_hosts. A question mark stands for what a node does not report.\n"
-            "Exit status 3: a listed node is unhealthy or gave no credible answer.\n",
+            "Exit status 3: a listed node is unhealthy or gave no credible answer, or --key lists any node.\n",
     .run = run,
 };

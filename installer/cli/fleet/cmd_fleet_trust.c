@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest fleet trust. */
+/* richtfest fleet trust, ssh. */
 #include "base/core/memory.h"
 #include "installer/cli/fleet/fleet_command.h"
+#include "installer/fleet/call.h"
 #include "installer/fleet/trust.h"
 #include "profiles/schema/sshkey.h"
 
+#include <errno.h>
 #include <string.h>
 
 static const struct rf_option known[] = {
@@ -27,27 +29,90 @@ static int trust(const struct rf_fleet_command *command, const struct rf_fleet_n
         return rf_fail(err, RF_BAD_MACHINE, "that is not the expected key; nothing was recorded");
     if (!expected && !rf_fleet_confirm("Is that the key that the installation printed?", "--fingerprint"))
         return RF_BAD_MACHINE;
-    return rf_fleet_trust(&command->fleet, node, key, err);
+    return rf_fleet_trust(command->fleet.directory, node->id, key, err);
+}
+
+static int unknown_node(const struct rf_subcommand *self, const struct rf_fleet *fleet, const char *id)
+{
+    return rf_say_usage(self, "no valid profile in %s has the node %s", fleet->directory, id);
+}
+
+static bool is_wanted(const struct rf_fleet_command *command, const struct rf_fleet_node *node)
+{
+    for (char **id = command->arguments; *id; id++)
+        if (strcmp(*id, node->id) == 0)
+            return true;
+    return !*command->arguments && !rf_fleet_is_trusted(command->fleet.directory, node->id);
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
-    rf_autofleetcommand struct rf_fleet_command command = {0};
-    rf_error *error = NULL;
-    int code = rf_fleet_command_open(&command, self, argc, argv, "a node's id");
-    for (size_t i = 0; code == RF_OK && i < command.fleet.count; i++)
-        if (strcmp(command.fleet.nodes[i].id, command.argument) == 0)
-            return (code = trust(&command, &command.fleet.nodes[i], &error)) < 0 ? rf_say_error(error) : code;
-    return code
-               ?: rf_say_usage(self, "no valid profile in %s has the node %s", command.fleet.directory,
-                               command.argument);
+    rf_autofleetcommand struct rf_fleet_command command = {.variadic = true};
+    int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
+    if (code != RF_OK)
+        return code;
+    if (command.options.fingerprint && (!command.arguments[0] || command.arguments[1]))
+        return rf_say_usage(self, "--fingerprint is for one node");
+    for (char **id = command.arguments; *id; id++)
+        if (!rf_fleet_find(&command.fleet, *id))
+            return unknown_node(self, &command.fleet, *id);
+    for (size_t i = 0; i < command.fleet.count; i++) {
+        rf_error *error = NULL;
+        const int own =
+            is_wanted(&command, &command.fleet.nodes[i]) ? trust(&command, &command.fleet.nodes[i], &error) : RF_OK;
+        code = own < 0 ? rf_say_error(error) : own ?: code;
+    }
+    return code;
 }
+
+/* Returns only on a failure. */
+static void execute_ssh(const struct rf_fleet *fleet, const struct rf_fleet_node *node, char **remote, rf_error **err)
+{
+    rf_autossh struct rf_ssh ssh = {0};
+    rf_autoargv struct rf_argv argv = {0};
+    const bool terminal = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO); /* for sudo's prompt */
+    rf_fleet_ssh(fleet, node, &ssh);
+    rf_argv_list(&argv, RF_ARGV("ssh", "-a", "-x", terminal ? "-t" : "-T", "-oBatchMode=no"));
+    for (size_t i = 0; i < ssh.options_count; i++)
+        rf_argv_add(&argv, ssh.options[i]);
+    rf_argv_list(&argv, RF_ARGV("--", ssh.host));
+    rf_argv_list(&argv, (const char *const *)remote);
+    rf_argv_add(&argv, NULL);
+    execvp("ssh", (char *const *)argv.words);
+    rf_fail_errno(err, RF_FAILED, errno, "cannot start ssh (install openssh-client)");
+}
+
+static int log_in(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_autofleetcommand struct rf_fleet_command command = {.variadic = true};
+    rf_error *error = NULL;
+    const int code = rf_fleet_command_open(&command, self, argc, argv, "a node's id");
+    const struct rf_fleet_node *node = code == RF_OK ? rf_fleet_find(&command.fleet, *command.arguments) : NULL;
+    if (!node)
+        return code ?: unknown_node(self, &command.fleet, *command.arguments);
+    if (node->problem)
+        rf_fail(&error, RF_BAD_PROFILE, "%s", node->problem);
+    else
+        execute_ssh(&command.fleet, node, command.arguments + 1, &error);
+    return rf_say_error(error);
+}
+
+static const struct rf_option ssh_options[] = {RF_FLEET_LOGIN_OPTIONS, {0}};
+
+const struct rf_subcommand rf_cmd_fleet_ssh = {
+    .name = "fleet ssh",
+    .usage = "DIR NODE [OPTION…] [-- COMMAND…]",
+    .summary = "log in to a node, with the host key from DIR/known_hosts",
+    .options = ssh_options,
+    .help = "The exit status is that of ssh.\n",
+    .run = log_in,
+};
 
 const struct rf_subcommand rf_cmd_fleet_trust = {
     .name = "fleet trust",
-    .usage = "DIR NODE [--fingerprint SHA256:…] [OPTION…]",
-    .summary = "record a node's SSH host key in DIR/known_hosts",
+    .usage = "DIR [NODE…] [--fingerprint SHA256:…] [OPTION…]",
+    .summary = "record the nodes' SSH host keys in DIR/known_hosts",
     .options = known,
-    .help = "Exit status 2: the key was not confirmed.\n",
+    .help = "Without NODE, it asks about each node that has no key there.\nExit status 2: a key was not confirmed.\n",
     .run = run,
 };

@@ -7,16 +7,45 @@
 #include "installer/fleet/rollout.h"
 #include "installer/fleet/status.h"
 
+#include <fnmatch.h>
 #include <signal.h>
+#include <string.h>
 #include <strings.h>
 
-enum { STATUS_SECONDS = 15, PATIENCE_SECONDS = 900, NUMBER_MAX = 1000000 };
+enum {
+    STATUS_SECONDS = 15,
+    PATIENCE_SECONDS = 900,
+    NUMBER_MAX = 1000000,
+    PARALLEL = 32,
+    PARALLEL_MAX = 128,
+    READ_FACTOR = 40
+};
 
 unsigned rf_fleet_number(const char *text, unsigned fallback)
 {
     char *end = "";
     const unsigned long number = text ? strtoul(text, &end, 10) : fallback;
-    return *end || number > NUMBER_MAX ? 0 : (unsigned)number;
+    return *end || (text && number > NUMBER_MAX) ? 0 : (unsigned)number;
+}
+
+static const char *read_values(struct rf_fleet_command *command)
+{
+    const struct rf_fleet_options *options = &command->options;
+    struct rf_fleet *fleet = &command->fleet;
+    if (!(fleet->seconds = rf_fleet_number(options->timeout, STATUS_SECONDS)))
+        return "--timeout needs a number of seconds";
+    if (!(command->batch.patience = rf_fleet_number(options->wait, PATIENCE_SECONDS)))
+        return "--wait needs a number of seconds";
+    if (!(command->batch.read_seconds = rf_fleet_number(options->read_timeout, READ_FACTOR * fleet->seconds)))
+        return "--read-timeout needs a number of seconds";
+    if (!(command->batch.change_seconds = rf_fleet_number(options->change_timeout, RF_FLEET_LIFETIME)))
+        return "--change-timeout needs a number of seconds";
+    for (size_t i = 0; i < options->keys.count; i++)
+        if (fnmatch("SHA256:+([A-Za-z0-9+/])", options->keys.words[i], FNM_EXTMATCH) != 0 ||
+            strlen(options->keys.words[i]) != 50)
+            return "--key needs a whole fingerprint, as 'ssh-keygen -l -f KEY.pub' prints it";
+    fleet->parallel = rf_fleet_number(options->parallel, PARALLEL);
+    return fleet->parallel && fleet->parallel <= PARALLEL_MAX ? NULL : "--parallel needs a number from 1 to 128";
 }
 
 int rf_fleet_command_open(struct rf_fleet_command *command, const struct rf_subcommand *self, int argc, char **argv,
@@ -28,24 +57,48 @@ int rf_fleet_command_open(struct rf_fleet_command *command, const struct rf_subc
     const int count = rf_read_options(self, argc, argv, &command->options, &words);
     if (count < 0)
         return RF_USAGE;
-    if (count != 1 + !!argument)
+    if (count < 1 + !!argument || (count > 1 + !!argument && !command->variadic))
         return rf_say_usage(self, "expected a directory of profiles%s%s", argument ? " and " : "", argument ?: "");
-    command->argument = argument ? words[1] : NULL;
-    command->fleet = (struct rf_fleet){words[0], options->user, options->ssh_config,
-                                       .seconds = rf_fleet_number(options->timeout, STATUS_SECONDS)};
-    command->batch = (struct rf_fleet_batch){&command->fleet, options->identity,
-                                             .patience = rf_fleet_number(options->wait, PATIENCE_SECONDS)};
-    if (!command->fleet.seconds || !command->batch.patience)
-        return rf_say_usage(self, "--%s needs a number of seconds", command->fleet.seconds ? "wait" : "timeout");
+    for (size_t length = strlen(words[0]); length > 1 && words[0][length - 1] == '/';)
+        words[0][--length] = '\0';
+    command->arguments = words + 1;
+    command->fleet = (struct rf_fleet){words[0], options->user, options->ssh_config, .identity = options->identity};
+    command->batch.fleet = &command->fleet;
+    const char *mistake = read_values(command);
+    if (mistake)
+        return rf_say_usage(self, "%s", mistake);
     signal(SIGPIPE, SIG_IGN);
-    return rf_fleet_load(&command->fleet, options->only, &error) < 0 ? rf_say_error(error) : RF_OK;
+    if (rf_fleet_load(&command->fleet, &error) < 0 ||
+        rf_fleet_select(&command->fleet, &options->only, &options->except, &error) < 0)
+        return rf_say_error(error);
+    return RF_OK;
 }
 
-void rf_fleet_command_ask(struct rf_fleet_command *command)
+int rf_fleet_command_ask(struct rf_fleet_command *command, rf_error **err)
 {
+    if (rf_fleet_connections_open(&command->fleet.connections, err) < 0)
+        return -1;
     rf_fleet_ask_all(&command->fleet);
     rf_rollout_order(&command->fleet);
     rf_fleet_batch_open(&command->batch);
+    return 0;
+}
+
+int rf_fleet_command_change_all(struct rf_fleet_command *command, const char *action, rf_error **err)
+{
+    command->batch.changes = true;
+    if (rf_fleet_batch_run(&command->batch, action, err) < 0)
+        return -1;
+    for (size_t i = 0; i < command->fleet.count; i++)
+        if (command->batch.tasks[i].state == RF_TASK_UNTOUCHED)
+            command->batch.tasks[i].state = RF_TASK_DONE;
+    return 0;
+}
+
+void rf_fleet_say_left_out(const struct rf_fleet *fleet)
+{
+    if (fleet->left_out)
+        fprintf(stderr, "richtfest: warning: these nodes were not selected, and not checked:%s\n", fleet->left_out);
 }
 
 static void print_group(const struct rf_fleet_command *command, enum rf_task_state state)
@@ -54,12 +107,14 @@ static void print_group(const struct rf_fleet_command *command, enum rf_task_sta
     for (size_t i = 0; i < command->fleet.count; i++) {
         const struct rf_fleet_task *task = &command->batch.tasks[i];
         if (task->state == state && task->failure)
-            printf("failed: %s: %s\n", task->node->id, task->failure);
+            printf("%s: %s: %s\n", rf_task_state_name(state), task->node->id, task->failure);
         else if (task->state == state)
             rf_append(&names, " %s", task->node->id);
     }
     if (names)
-        printf("%s:%s\n", rf_task_state_name(state), names);
+        printf("%s:%s\n",
+               state == RF_TASK_UNTOUCHED && command->untouched ? command->untouched : rf_task_state_name(state),
+               names);
 }
 
 int rf_fleet_command_end(const struct rf_fleet_command *command, const json_t *details)
@@ -97,4 +152,7 @@ void rf_fleet_command_close(struct rf_fleet_command *command)
 {
     rf_fleet_batch_close(&command->batch);
     rf_fleet_clear(&command->fleet);
+    rf_argv_clear(&command->options.only);
+    rf_argv_clear(&command->options.except);
+    rf_argv_clear(&command->options.keys);
 }

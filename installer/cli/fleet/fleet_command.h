@@ -6,9 +6,10 @@
 #include "installer/fleet/task.h"
 
 struct rf_fleet_options {
-    const char *only, *user, *ssh_config, *identity, *timeout, *wait;
-    const char *key, *month, *language, *fingerprint, *limit;
-    bool json, html, yes, reboot;
+    struct rf_argv only, except, keys;
+    const char *user, *ssh_config, *identity, *timeout, *wait, *parallel, *read_timeout, *change_timeout;
+    const char *month, *language, *customer, *fingerprint, *limit;
+    bool json, html, yes, reboot, acknowledge, replace_secrets;
 };
 
 #define RF_FLEET_TEXT(...) RF_OPTION_TEXT(struct rf_fleet_options, __VA_ARGS__)
@@ -16,16 +17,29 @@ struct rf_fleet_options {
 #define RF_FLEET_SSH_OPTIONS                                                                                           \
     RF_FLEET_TEXT(ssh_config, "ssh-config", "FILE", "use this SSH configuration instead of ~/.ssh/config"),            \
         RF_FLEET_TEXT(timeout, "timeout", "SECONDS", "wait this long for a node to answer (default: 15)")
+#define RF_FLEET_LIST(...) RF_OPTION_LIST(struct rf_fleet_options, __VA_ARGS__)
+#define RF_FLEET_LOGIN_OPTIONS                                                                                         \
+    RF_FLEET_TEXT(user, "user", "NAME", "log in as this admin"),                                                       \
+        RF_FLEET_TEXT(identity, "identity", "FILE", "log in and sign with this SSH key"), RF_FLEET_SSH_OPTIONS
 #define RF_FLEET_OPTIONS                                                                                               \
-    RF_FLEET_TEXT(only, "only", "GLOB", "select nodes by their id or their profile's file name"),                      \
-        RF_FLEET_TEXT(user, "user", "NAME", "log in as this admin"),                                                   \
-        RF_FLEET_TEXT(identity, "identity", "FILE", "sign with this SSH key instead of the agent's or the default"),   \
-        RF_FLEET_SSH_OPTIONS, RF_FLEET_FLAG(json, "json", "print the result as a JSON array")
+    RF_FLEET_LIST(only, "only", "GLOB", "select nodes by id, file name or subdirectory; may be repeated"),             \
+        RF_FLEET_LIST(except, "except", "GLOB", "leave these nodes out; may be repeated"), RF_FLEET_LOGIN_OPTIONS,     \
+        RF_FLEET_TEXT(read_timeout, "read-timeout", "SECONDS",                                                         \
+                      "limit reading a plan, profile or log (default: 40 times --timeout)"),                           \
+        RF_FLEET_TEXT(parallel, "parallel", "N", "contact N nodes at a time (default: 32)"),                           \
+        RF_FLEET_FLAG(json, "json", "print the result as a JSON array")
+#define RF_FLEET_CHANGE_OPTIONS                                                                                        \
+    RF_FLEET_OPTIONS, RF_FLEET_FLAG(yes, "yes", "do not ask for confirmation"),                                        \
+        RF_FLEET_TEXT(wait, "wait", "SECONDS", "give a node this long to return and to recover (default: 900)"),       \
+        RF_FLEET_TEXT(change_timeout, "change-timeout", "SECONDS",                                                     \
+                      "stop waiting for a node's command, which continues (default: 86400)")
 
 /* Starts as zeroes. */
 struct rf_fleet_command {
     struct rf_fleet_options options;
-    const char *argument; /* after the directory */
+    char **arguments;      /* after the directory, up to NULL */
+    bool variadic;         /* set it before opening: any number of them may follow */
+    const char *untouched; /* what the text calls that result, or NULL */
     struct rf_fleet fleet;
     struct rf_fleet_batch batch;
 };
@@ -35,8 +49,14 @@ struct rf_fleet_command {
 int rf_fleet_command_open(struct rf_fleet_command *command, const struct rf_subcommand *self, int argc, char **argv,
                           const char *argument);
 
-/* Asks all nodes for their status and opens the batch. */
-void rf_fleet_command_ask(struct rf_fleet_command *command);
+/* Asks all nodes for their status and opens the batch. Later calls share these connections. */
+int rf_fleet_command_ask(struct rf_fleet_command *command, rf_error **err);
+
+/* Runs an action that changes the nodes on all of them at once. */
+int rf_fleet_command_change_all(struct rf_fleet_command *command, const char *action, rf_error **err);
+
+/* Names the nodes that --only and --except have left out, on standard error. */
+void rf_fleet_say_left_out(const struct rf_fleet *fleet);
 
 /* Prints each task's result, or with --json an array whose entries also get `details`[node] (optional). Returns the exit
  * status. */

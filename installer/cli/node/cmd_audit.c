@@ -13,6 +13,8 @@
 #include <fnmatch.h>
 #include <string.h>
 
+enum { GAPS_PER_ENTRY = 100, FOLD_SECONDS = 3600 };
+
 struct options {
     const char *limit;
     bool json, raw, acknowledge;
@@ -22,21 +24,49 @@ static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, limit, "limit", "N", "print the last N entries (default: 50)"),
     RF_OPTION_FLAG(struct options, json, "json", "print the entries as a JSON array"),
     RF_OPTION_FLAG(struct options, raw, "raw", "print the whole log as it is hashed"),
-    RF_OPTION_FLAG(struct options, acknowledge, "acknowledge", "clear the alert about a gap; this is logged too"),
+    RF_OPTION_FLAG(struct options, acknowledge, "acknowledge",
+                   "clear the alert about the present gaps; this is logged too"),
     {0}};
 
-static void print_entries(const char *lines, size_t limit, bool json)
+static void print_entries(const struct rf_audit_chain *chain, bool json)
 {
-    rf_autojson json_t *entries = rf_audit_entries(lines), *last = json_array();
-    const size_t count = json_array_size(entries);
-    for (size_t i = count > limit ? count - limit : 0; i < count; i++) {
+    rf_autojson json_t *entries = rf_audit_chain_entries(chain);
+    for (size_t i = 0; !json && i < json_array_size(entries); i++) {
         rf_autofree char *text = rf_audit_entry_text(json_array_get(entries, i));
-        json_array_append(last, json_array_get(entries, i));
-        if (!json)
-            puts(text);
+        puts(text);
     }
     if (json)
-        rf_print_json(RF_STEAL(last));
+        rf_print_json(RF_STEAL(entries));
+}
+
+static void record_acknowledgement(json_t *gaps)
+{
+    rf_autojson json_t *actor = rf_actor(), *ids = json_array();
+    rf_autofree char *message = rf_strdup("acknowledged the gaps before these entries:");
+    for (void *at = json_object_iter(gaps); at; at = json_object_iter_next(gaps, at)) {
+        json_array_append_new(ids, json_string(json_object_iter_key(at)));
+        rf_append(&message, " %lld", json_integer_value(json_object_iter_value(at)));
+    }
+    json_object_set(actor, "gaps", ids);
+    if (json_array_size(ids))
+        rf_audit_record(actor, RF_AUDIT_ACKNOWLEDGED, message);
+    json_object_clear(gaps);
+}
+
+static void acknowledge(void)
+{
+    rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, NULL);
+    rf_autochain struct rf_audit_chain chain = {0};
+    rf_autojson json_t *open = json_object();
+    if (lines)
+        rf_audit_chain_read(&chain, lines);
+    for (void *at = json_object_iter(chain.gaps); at; at = json_object_iter_next(chain.gaps, at)) {
+        if (!json_object_get(chain.acknowledged, json_object_iter_key(at)))
+            json_object_set(open, json_object_iter_key(at), json_object_iter_value(at));
+        if (json_object_size(open) == GAPS_PER_ENTRY)
+            record_acknowledgement(open);
+    }
+    record_acknowledgement(open);
 }
 
 static int show(const struct rf_subcommand *self, int argc, char **argv)
@@ -52,14 +82,16 @@ static int show(const struct rf_subcommand *self, int argc, char **argv)
     if (rf_node_check(&error) < 0)
         return rf_say_error(error);
     if (options.acknowledge)
-        rf_audit_record(NULL, RF_AUDIT_ACKNOWLEDGED, "acknowledged the gaps so far");
+        acknowledge();
     rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, &error);
     if (!lines)
         return rf_say_error(error);
     if (options.raw)
         return fputs(lines, stdout) < 0 ? RF_FAILED : RF_OK;
-    print_entries(lines, (size_t)limit, options.json);
-    const json_int_t gap = rf_audit_gap(lines);
+    rf_autochain struct rf_audit_chain chain = {.limit = (size_t)limit};
+    rf_audit_chain_read(&chain, lines);
+    print_entries(&chain, options.json);
+    const json_int_t gap = rf_audit_chain_gap(&chain, chain.acknowledged);
     if (gap)
         rf_fail(&error, RF_FAILED, "entries before number %lld are missing or altered", gap);
     return gap ? rf_say_error(error) : RF_OK;
@@ -89,7 +121,10 @@ static int login(const struct rf_subcommand *self, int argc, char **argv)
         return RF_BAD_MACHINE;
     if (fnmatch("session-*.scope", unit, 0) == 0)
         rf_actor_record(unit, actor, NULL);
-    rf_audit_record(actor, "login", message);
+    /* Polling by `fleet status` would otherwise push the other entries out of the log. */
+    json_object_set_new(actor, "action", json_string("login"));
+    if (!key || !rf_audit_repeats(RF_STATE_DIR, actor, time(NULL) - FOLD_SECONDS))
+        rf_audit_record(actor, "login", message);
     return RF_OK;
 }
 

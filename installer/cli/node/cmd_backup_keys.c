@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest backup login, key, restic. */
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "installer/cli/node/backup_command.h"
 #include "postinstall/backup/keys.h"
@@ -188,7 +189,8 @@ static int run_restic(bool on_copy, const char *const *words, rf_error **err)
     if (!on_copy)
         return rf_restic_exec(command.backup.restic, words, err);
     if (!command.node.model->profile->backup.copy.repository)
-        return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup.copy`; see docs/how-to/backup.md");
+        return rf_fail(err, RF_BAD_PROFILE,
+                       "the node's profile has no `backup.copy`; see " RF_DOCS "/how-to/backup.md");
     rf_autorestic rf_restic *copy = rf_offsite_open(&command.backup, err);
     return copy ? rf_restic_exec(copy, words, err) : -1;
 }

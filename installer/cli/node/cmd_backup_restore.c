@@ -184,7 +184,7 @@ static int restore(const struct rf_subcommand *self, int argc, char **argv)
     if (count != 1)
         return rf_say_usage(self, "expected one guest");
     if (options.accept_loss && (options.live || options.at))
-        return rf_say_usage(self, "--accept-loss concerns the running restore, and takes neither --live nor --at");
+        return rf_say_usage(self, "--accept-data-loss concerns the running restore, and takes neither --live nor --at");
     const struct rf_node_guest *guest = open_guest(&command, words[0], !options.accept_loss, &error);
     if (guest && options.accept_loss)
         return accept_loss(&command, guest, options.json);
@@ -300,8 +300,9 @@ static const struct rf_option restore_options[] = {
     RF_OPTION_FLAG(struct options, live, "live", "start the guest at once, and fetch its data in the background"),
     RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
                    "go on although a copy or an unfinished live restore has newer data"),
-    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss",
+    RF_OPTION_FLAG(struct options, accept_loss, "accept-data-loss",
                    "finish a live restore without the data that it reports lost"),
+    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "same as --accept-data-loss"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 static const struct rf_option files_options[] = {
@@ -322,7 +323,7 @@ const struct rf_subcommand rf_cmd_backup_list = {
 
 const struct rf_subcommand rf_cmd_backup_restore = {
     .name = "backup restore",
-    .usage = "GUEST [--at TIME|ID] [--live | --accept-loss] [--discard-newer] [--json]",
+    .usage = "GUEST [--at TIME|ID] [--live | --accept-data-loss] [--discard-newer] [--json]",
     .summary = "replace a guest with its backup, keeping the old disk as a file",
     .options = restore_options,
     .help =

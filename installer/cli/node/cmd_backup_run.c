@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest backup run, test, check, prune, copy, and the timer's due and cleanup. */
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/cli/node/backup_command.h"
@@ -135,7 +136,8 @@ static int permit(const rf_node_model *model, enum rf_job_kind kind, rf_error **
         return rf_fail(err, RF_FAILED,
                        "the profile has `backup.prune: elsewhere`; prune from the machine that may delete");
     if (kind == RF_JOB_COPY && !model->profile->backup.copy.repository)
-        return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup.copy`; see docs/how-to/backup.md");
+        return rf_fail(err, RF_BAD_PROFILE,
+                       "the node's profile has no `backup.copy`; see " RF_DOCS "/how-to/backup.md");
     if (rf_backup_waits_for_restore(model, kind))
         return rf_fail(err, RF_FAILED,
                        "a live restore has locked the repository; 'richtfest status' shows its progress");
@@ -307,11 +309,13 @@ static const struct rf_option test_options[] = {
     {0}};
 static const struct rf_option check_options[] = {
     RF_OPTION_FLAG(struct options, full, "full", "download and verify all data instead of a twelfth"),
-    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "clear the alert about backups that have vanished"),
+    RF_OPTION_FLAG(struct options, accept_loss, "acknowledge", "clear the alert about backups that have vanished"),
+    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "same as --acknowledge"),
     JSON_OPTION,
     {0}};
 static const struct rf_option copy_options[] = {
-    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "clear the alert about backups that the copy has lost"),
+    RF_OPTION_FLAG(struct options, accept_loss, "acknowledge", "clear the alert about backups that the copy has lost"),
+    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "same as --acknowledge"),
     JSON_OPTION,
     {0}};
 static const struct rf_option prune_options[] = {JSON_OPTION, {0}};
@@ -338,7 +342,7 @@ const struct rf_subcommand rf_cmd_backup_test = {
 
 const struct rf_subcommand rf_cmd_backup_check = {
     .name = "backup check",
-    .usage = "[--full] [--accept-loss] [--json]",
+    .usage = "[--full] [--acknowledge] [--json]",
     .summary = "verify the backup repository",
     .options = check_options,
     .outlives_session = true,
@@ -356,7 +360,7 @@ const struct rf_subcommand rf_cmd_backup_prune = {
 
 const struct rf_subcommand rf_cmd_backup_copy = {
     .name = "backup copy",
-    .usage = "[--accept-loss] [--json]",
+    .usage = "[--acknowledge] [--json]",
     .summary = "copy new backups to the second repository now, and repair it",
     .options = copy_options,
     .outlives_session = true,

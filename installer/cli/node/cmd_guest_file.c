@@ -3,6 +3,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/run/command.h"
+#include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/refresh.h"
@@ -62,11 +63,12 @@ static int export_guest(const char *guest, const char *directory, bool with_tpm,
 }
 
 struct export_options {
-    bool with_tpm;
+    bool with_tpm, json;
 };
 
 static const struct rf_option export_known[] = {
     RF_OPTION_FLAG(struct export_options, with_tpm, "with-tpm", "include the TPM, whose keys can unlock the disks"),
+    RF_OPTION_FLAG(struct export_options, json, "json", "print events as JSON lines"),
     {0}};
 
 static int export(const struct rf_subcommand *self, int argc, char **argv)
@@ -76,12 +78,14 @@ static int export(const struct rf_subcommand *self, int argc, char **argv)
     char **words = two_words(self, argc, argv, &options, "expected a guest and a directory");
     if (!words)
         return RF_USAGE;
-    return export_guest(words[0], words[1], options.with_tpm, &error) < 0 ? rf_say_error(error) : RF_OK;
+    rf_events *events = options.json ? rf_guest_events_begin() : NULL;
+    export_guest(words[0], words[1], options.with_tpm, &error);
+    return rf_guest_events_end(events, error);
 }
 
 const struct rf_subcommand rf_cmd_guest_export = {
     .name = "guest export",
-    .usage = "[--with-tpm] GUEST DIR",
+    .usage = "[--with-tpm] [--json] GUEST DIR",
     .summary = "export a guest's disks and definition to a directory",
     .options = export_known,
     .help = "A running guest is paused for about a second. Shut a highly available guest down first. The export\n"

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest import, cdrom. */
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/import/appliance.h"
@@ -18,7 +20,7 @@
 #include <unistd.h>
 
 struct options {
-    bool replace, discard_newer, eject;
+    bool replace, discard_newer, eject, json;
     struct rf_install_media media;
 };
 
@@ -136,8 +138,8 @@ static int import_guest(const char *name, const char *const *files, const struct
     warn_of_snapshots(guest, files);
     tell_hardware(guest, files);
     if (guest->directory && rf_guest_foreign(guest))
-        printf("that run registers it in DNS, but does not join it to the domain; see "
-               "docs/how-to/windows.md#join-again\n");
+        printf("that run registers it in DNS, but does not join it to the domain; see " RF_DOCS
+               "/how-to/windows.md#join-again\n");
     else if (guest->directory)
         printf("that run also enrols it again with the domain controller %s\n", guest->directory->asked->name);
     if (guest->recipe->serves_directory)
@@ -153,7 +155,9 @@ static int import(const struct rf_subcommand *self, int argc, char **argv)
     const int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 2)
         return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a guest and an image");
-    return import_guest(words[0], (const char *const *)words + 1, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+    rf_events *events = options.json ? rf_guest_events_begin() : NULL;
+    import_guest(words[0], (const char *const *)words + 1, &options, &error);
+    return rf_guest_events_end(events, error);
 }
 
 /* 1 if the guest has no system yet and `locked` is false. Changing an ISO takes no lock, because a run that waits for
@@ -206,6 +210,7 @@ static const struct rf_option import_options[] = {
                    "replace the guest's existing disks, keeping the old ones as files"),
     RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
                    "go on although a copy or an unfinished live restore may have newer data"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 static const struct rf_option cdrom_options[] = {
     RF_OPTION_FLAG(struct options, eject, "eject", "eject all CDs and delete the node's copies"),
@@ -216,7 +221,7 @@ static const struct rf_option cdrom_options[] = {
 
 const struct rf_subcommand rf_cmd_guest_import = {
     .name = "guest import",
-    .usage = "GUEST FILE... [--replace-its-disk] [--discard-newer]",
+    .usage = "GUEST FILE... [--replace-its-disk] [--discard-newer] [--json]",
     .summary = "import an OVA, a vzdump backup or disk images for a guest in the profile",
     .options = import_options,
     .help = "FILE is one OVA, OVF or vzdump backup of Proxmox VE, or one VMDK, VHDX, VHD, VDI, qcow2 or raw image per\n"

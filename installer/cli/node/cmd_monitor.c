@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest monitor, and alerts list, login and test. */
 #include "base/core/memory.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/prompt.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/health_problems.h"
@@ -107,15 +108,19 @@ const struct rf_subcommand rf_cmd_alerts_login = {
     .run = login,
 };
 
-static void print_result(const char *name, const rf_error *error, char **failed)
+static void print_result(const char *name, const rf_error *error, json_t *results, char **failed)
 {
     rf_autofree char *why = rf_error_text(error);
-    printf("%s: %s\n", name, why ? why : "sent");
+    if (results)
+        json_array_append_new(results,
+                              json_pack("{s:s,s:b,s:o}", "channel", name, "sent", !why, "error", rf_json_lossy(why)));
+    else
+        printf("%s: %s\n", name, why ? why : "sent");
     if (why)
         rf_append(failed, "%s%s", *failed ? ", " : "", name);
 }
 
-static int send_tests(rf_error **err)
+static int send_tests(json_t *results, rf_error **err)
 {
     rf_automonitor struct rf_monitor monitor = {0};
     if (rf_monitor_open(&monitor, true, err) < 0)
@@ -128,12 +133,12 @@ static int send_tests(rf_error **err)
     for (size_t i = 0; (name = rf_channel_name(monitor.profile, i)); i++) {
         rf_autoerror rf_error *error = NULL;
         rf_notify_test("", monitor.profile, monitor.state, name, time(NULL), &error);
-        print_result(name, error, &failed);
+        print_result(name, error, results, &failed);
     }
     rf_autoerror rf_error *heartbeat = NULL;
     rf_notify_heartbeat(monitor.profile, monitor.state, &heartbeat);
     if (monitor.profile->monitoring.heartbeat)
-        print_result("heartbeat", heartbeat, &failed);
+        print_result("heartbeat", heartbeat, results, &failed);
     if (rf_notify_save("", monitor.state, err) < 0)
         return -1;
     if (!failed && rf_channel_name(monitor.profile, 0))
@@ -144,14 +149,24 @@ static int send_tests(rf_error **err)
 static int test(const struct rf_subcommand *self, int argc, char **argv)
 {
     rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, NULL))
+    struct list_options options = {0};
+    if (!rf_read_options_only(self, argc, argv, &options))
         return RF_USAGE;
-    return send_tests(&error) < 0 ? rf_say_error(error) : RF_OK;
+    json_t *results = options.json ? json_array() : NULL;
+    const int outcome = send_tests(results, &error);
+    if (results)
+        rf_print_json(results);
+    return outcome < 0 ? rf_say_error(error) : RF_OK;
 }
+
+static const struct rf_option test_known[] = {
+    RF_OPTION_FLAG(struct list_options, json, "json", "print each channel's result as JSON"),
+    {0}};
 
 const struct rf_subcommand rf_cmd_alerts_test = {
     .name = "alerts test",
-    .usage = "",
+    .usage = "[--json]",
+    .options = test_known,
     .summary = "send a test message to every alert channel, and call the heartbeat URL",
     .help = "Exit status 3: at least one channel failed.\n",
     .run = test,

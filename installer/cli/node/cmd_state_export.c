@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest state export: the node's identity, encrypted to the admins' SSH keys, to be kept elsewhere. */
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/cli/subcommand.h"
@@ -65,7 +66,7 @@ const struct rf_subcommand rf_cmd_state_export = {
     .summary = "back up the node's identity, encrypted to the admins' SSH keys",
     .help =
         "If the node loses all its disks, this backup gives its replacement the same host keys, certificate authority\n"
-        "and VPN keys (profile: node.restore; docs/how-to/replace-hardware.md). Export again whenever VPN peers "
+        "and VPN keys (profile: node.restore; " RF_DOCS "/how-to/replace-hardware.md). Export again whenever VPN peers "
         "change:\n"
         "    ssh NODE sudo richtfest state export >node.state.age\n"
         "The backup contains no guests. With `backup` in the profile, it contains the keys of their repository.\n"

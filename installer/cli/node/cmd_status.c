@@ -145,7 +145,7 @@ static const struct rf_option known[] = {
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
-    struct options options = {0};
+    struct options options = {.cluster = self == &rf_cmd_cluster_status};
     if (!rf_read_options_only(self, argc, argv, &options))
         return RF_USAGE;
     if (options.json && options.watch)
@@ -174,5 +174,18 @@ const struct rf_subcommand rf_cmd_status = {
             "Exit status 0: the node is healthy, possibly with warnings.\n"
             "Exit status 2: this machine is not a node.\n"
             "Exit status 3: something is unhealthy.\n",
+    .run = run,
+};
+
+static const struct rf_option cluster_known[] = {
+    RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
+    RF_OPTION_FLAG(struct options, recorded, "recorded", "use the guests' last probe results"),
+    {0}};
+
+const struct rf_subcommand rf_cmd_cluster_status = {
+    .name = "cluster status",
+    .usage = "[--recorded] [--json]",
+    .summary = "show all nodes and guests of the cluster, like `status --cluster`",
+    .options = cluster_known,
     .run = run,
 };

@@ -15,7 +15,9 @@ struct options {
 };
 
 static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, mend, "mend", "repair boot loaders that differ from the node's installed packages"),
+    RF_OPTION_FLAG(struct options, mend, "repair",
+                   "repair boot loaders that differ from the node's installed packages"),
+    RF_OPTION_FLAG(struct options, mend, "mend", "same as --repair"),
     RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"),
     {0}};
 
@@ -29,7 +31,7 @@ static int verify(const struct options *options, json_t **ret_disks, rf_error **
     rf_autoevents rf_events *events = rf_events_new("verify-boot");
     struct rf_step_env env = {.runner = runner, .events = events};
     if (rf_node_check(err) < 0 ||
-        (options->mend && rf_node_lock(RF_RUN_DIR, "richtfest verify-boot --mend", &lock, NULL, err) < 0) ||
+        (options->mend && rf_node_lock(RF_RUN_DIR, "richtfest verify-boot --repair", &lock, NULL, err) < 0) ||
         rf_node_profile(&profile, &others, err) < 0 || rf_read_machine(NULL, &machine, err) < 0)
         return -1;
     return rf_verify_boot(&env, profile, machine, options->mend, ret_disks, err);
@@ -51,11 +53,11 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_verify_boot = {
     .name = "verify-boot",
-    .usage = "[--mend] [--json]",
+    .usage = "[--repair] [--json]",
     .summary = "verify that each disk of the node can boot on its own, by BIOS and UEFI",
     .options = known,
     .help = "Missing disks are not listed; see 'richtfest status'.\n"
-            "Upgrading the shim or GRUB package runs this command with --mend automatically.\n"
+            "Upgrading the shim or GRUB package runs this command with --repair automatically.\n"
             "Exit status 3: at least one disk cannot boot on its own.\n",
     .run = run,
 };

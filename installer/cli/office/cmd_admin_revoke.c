@@ -2,13 +2,16 @@
 /* richtfest admin revoke: replaces the secrets that a former admin could have exported. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "base/run/hangup.h"
 #include "installer/cli/json_output.h"
 #include "installer/cli/node/backup_command.h"
 #include "installer/cli/office/user_command.h"
 #include "installer/run/audit.h"
+#include "installer/status/trusted_keys.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/rotation.h"
+#include "postinstall/host/admins.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/network/vpn.h"
 
@@ -40,6 +43,12 @@ static int admit(const rf_node_model *model, const char *name, bool confirmed, r
     if (rf_sources_have(ssh, RF_SOURCE_VPN) && !rf_sources_have_address(ssh))
         return rf_fail(err, RF_BAD_PROFILE,
                        "new VPN keys would lock you out; add your address to `access.ssh.from` and apply first");
+    rf_autojson json_t *locked = rf_admins_locked(model);
+    if (!json_object_get(locked, name)) /* no error, because a reinstalled node has no such account */
+        fprintf(stderr,
+                "richtfest: warning: this node has no locked account %s; check the name, and that the last apply "
+                "succeeded\n",
+                name);
     if (!confirmed)
         return rf_fail(err, RF_USAGE, "this disconnects every VPN device, and delivers new passwords to %s; add --yes",
                        admins);
@@ -59,6 +68,22 @@ static void add_backup_steps(json_t *steps, const rf_node_model *model)
     json_array_append_new(steps,
                           json_string("Look for unknown keys with 'richtfest backup restic -- key list'. A copied "
                                       "master key still decrypts this repository; only a new repository ends that."));
+}
+
+/* The admins' own keys come first in the list. */
+static void add_key_steps(json_t *steps, const rf_node_model *model)
+{
+    rf_autojson json_t *trusted = rf_trusted_keys(model), *current = json_object();
+    const json_t *keys = json_object_get(trusted, "keys");
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const char *key = rf_json_string(json_array_get(keys, i), "key"),
+                   *where = rf_json_string(json_array_get(keys, i), "where");
+        if (strcmp(where, RF_KEY_OF_ADMIN) == 0)
+            json_object_set(current, key, json_true());
+        else if (!json_object_get(current, key) && !strstr(where, RF_STATE_CLUSTER))
+            json_array_append_new(
+                steps, json_sprintf("Check the key %s in %s, which belongs to no current admin.", key, where));
+    }
 }
 
 static json_t *manual_steps(const rf_node_model *model)
@@ -85,6 +110,7 @@ static json_t *manual_steps(const rf_node_model *model)
                               "Run 'richtfest apply --node' to wait for the change, and read the new passwords with "
                               "'richtfest secrets show'.",
                               "Run 'richtfest state export', and replace every older export, also in ISOs.");
+    add_key_steps(steps, model);
     if (profile->backup.repository)
         add_backup_steps(steps, model);
     for (size_t i = 0; i < RF_COUNT(rest); i++)

@@ -9,6 +9,7 @@
 #include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/delivery.h"
+#include "installer/fleet/conflicts.h"
 #include "installer/run/application_warnings.h"
 #include "installer/run/artefacts.h"
 #include "installer/run/deprecated.h"
@@ -126,10 +127,12 @@ static void print_text(const char *path, const struct verdict *verdict)
     fputs(verdict->waiting, stdout);
 }
 
-static int check(const char *path, const struct options *options, json_t *results)
+static int check(const char *path, const struct options *options, struct rf_conflicts *conflicts, json_t *results)
 {
     RF_CLEANUP(clear) struct verdict verdict = {0};
     const int code = judge(path, options, &verdict);
+    if (code == RF_OK)
+        rf_conflicts_add(conflicts, verdict.profile, &verdict.warnings);
     json_array_append_new(results, as_json(&verdict));
     if (!options->json && code == RF_OK)
         print_text(path, &verdict);
@@ -159,13 +162,14 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     options.pins = pins;
     rf_artefacts_warn_no_medium(options.medium);
     rf_autojson json_t *results = json_array();
+    RF_CLEANUP(rf_conflicts_clear) struct rf_conflicts conflicts = {0};
     int code = RF_OK;
     for (int i = 0; i < count; i++) {
         if (count > 1 && rf_profile_is_shared_file(words[i])) {
             fprintf(stderr, "%s: skipped; a shared file is checked with the profiles that include it\n", words[i]);
             continue;
         }
-        const int own = check(words[i], &options, results);
+        const int own = check(words[i], &options, &conflicts, results);
         if (own != RF_OK)
             code = own;
         if (count > 1)

@@ -2,6 +2,7 @@
 /* richtfest docs WHAT: prints what the documentation generates from the tables. */
 #include "base/core/memory.h"
 #include "installer/cli/subcommand.h"
+#include "installer/cli/workstation/manual.h"
 #include "postinstall/catalog/recipe.h"
 
 #include <string.h>
@@ -18,7 +19,7 @@ static char *schema(void)
 static const struct {
     const char *name;
     char *(*text)(void);
-} pages[] = {{"profile", rf_profile_reference}, {"profile-schema", schema}};
+} pages[] = {{"profile", rf_profile_reference}, {"profile-schema", schema}, {"commands", rf_command_reference}};
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
@@ -33,13 +34,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         fputs(text, stdout);
         return RF_OK;
     }
-    return rf_say_usage(self, "expected profile or profile-schema");
+    return rf_say_usage(self, "expected profile, profile-schema or commands");
 }
 
 const struct rf_subcommand rf_cmd_docs = {
     .name = "docs",
-    .usage = "profile|profile-schema",
-    .summary = "print the profile reference or its JSON Schema",
+    .usage = "profile|profile-schema|commands",
+    .summary = "print the profile reference, its JSON Schema, or the command reference",
     .hidden = true,
     .run = run,
 };

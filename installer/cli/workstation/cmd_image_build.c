@@ -46,7 +46,8 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, image.no_refresh, "no-refresh",
                    "use the cached packages and releases, however old they are"),
     RF_OPTION_TEXT(struct options, image.sign, "sign", "KEY", "sign the ISO with this SSH key, for `updates.signers`"),
-    RF_OPTION_FLAG(struct options, plan, "plan", "print the steps and build nothing"),
+    RF_OPTION_FLAG(struct options, plan, "dry-run", "print the steps and build nothing"),
+    RF_OPTION_FLAG(struct options, plan, "plan", "same as --dry-run"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines, or the plan as JSON"),
     {0}};
 

@@ -50,7 +50,7 @@ static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, image.state_key, "state-key", "FILE",
                    "embed this age-keygen key to decrypt the backup named by node.restore"),
     RF_OPTION_TEXT(struct options, ticket, "ticket", "FILE", "embed this cluster ticket; the node joins at first boot"),
-    RF_OPTION_TEXT(struct options, image.output, "output", "COPY", "customise a copy and leave ISO unchanged"),
+    RF_OPTION_TEXT(struct options, image.output, "output", "COPY", "customize a copy and leave ISO unchanged"),
     {0}};
 
 static int read_given(const char *option, const char *path, char **ret_text, size_t *ret_size, rf_error **err)
@@ -149,7 +149,7 @@ static int customize(struct rf_customize_options *options, const struct options 
     const char *what = options->profile_url ? "fetches its profile from a URL"
                        : options->profile   ? "contains its profile"
                        : more               ? "has no profile"
-                                            : "has no customisation";
+                                            : "has no customization";
     printf("%s now %s%s%s\n", options->output ? options->output : options->iso, what,
            options->ca ? " and trusts the CA of " : "", options->ca ? options->ca : "");
     if (options->state_key)

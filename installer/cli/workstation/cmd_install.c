@@ -3,6 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "installer/cli/subcommand.h"
+#include "installer/fleet/trust.h"
 #include "installer/remote/remote_live.h"
 #include "installer/remote/takeover.h"
 #include "profiles/uplink_args.h"
@@ -30,6 +31,8 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct rf_remote_options, no_wait, "no-wait", "exit without waiting for the node to boot"),
     RF_OPTION_TEXT(struct rf_remote_options, signature, "signature", "FILE",
                    "read the profile's signature from FILE if the ISO has allowed signers (default: PROFILE.sig)"),
+    RF_OPTION_TEXT(struct rf_remote_options, fleet, "fleet", "DIR",
+                   "record the host key in DIR/known_hosts (default: the one beside or above PROFILE)"),
     RF_OPTION_FLAG(struct rf_remote_options, json, "json", "print the plan and events as JSON lines"),
     {0}};
 
@@ -69,6 +72,8 @@ static int check_options(const struct rf_remote *remote, rf_error **err)
         return rf_fail(err, RF_USAGE, "--port must be a number from 1 to %d", PORT_MAX);
     if (!remote->timeout)
         return rf_fail(err, RF_USAGE, "--timeout must be a number of seconds from 1 to %d", TIMEOUT_MAX);
+    if (options->fleet && access(options->fleet, W_OK | X_OK) < 0)
+        return rf_fail(err, RF_USAGE, "--fleet must be a writable directory");
     if (options->json && !options->yes && !options->dry_run)
         return rf_fail(err, RF_USAGE, "--json requires --yes or --dry-run");
     if (!options->yes && !options->dry_run && !isatty(STDIN_FILENO))
@@ -103,6 +108,19 @@ static int install(struct rf_remote *remote, rf_error **err)
     return remote->options->dry_run ? 0 : rf_remote_live_install(remote, err);
 }
 
+/* The node is installed, so a failure is only a warning. */
+static void record_host_key(const struct rf_remote *remote)
+{
+    rf_autofree char *directory = rf_strdup(remote->options->fleet) ?: rf_fleet_directory_of(remote->profile_path);
+    rf_autoerror rf_error *error = NULL;
+    rf_fleet_trust(directory, remote->profile->node.id, remote->host_key, &error);
+    rf_autofree char *why = rf_error_text(error);
+    if (why)
+        fprintf(stderr, "richtfest: warning: %s; record the host key with 'richtfest fleet trust DIR'\n", why);
+    else
+        fprintf(stderr, "Recorded the node's host key in %s/known_hosts.\n", directory);
+}
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct rf_remote_options options = {.timeout = "900"};
@@ -124,6 +142,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     remote.profile_path = words[1];
     const int outcome = install(&remote, &error);
     rf_session_close(&remote.session); /* ends an open progress line */
+    if (remote.host_key)
+        record_host_key(&remote);
     return outcome < 0 ? rf_say_error(error) : RF_OK;
 }
 

@@ -2,6 +2,7 @@
 /* richtfest manual WHAT: what `make install` and the tests generate from the command table. */
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "installer/cli/command_line.h"
 #include "installer/cli/subcommand.h"
 #include "installer/cli/workstation/manual.h"
 
@@ -28,6 +29,15 @@ static const struct {
                  {"bash-completion", rf_completion_bash},
                  {"zsh-completion", rf_completion_zsh}};
 
+static int parse(int argc, char **argv, rf_error **err)
+{
+    int words;
+    const struct rf_subcommand *command = rf_command_find(argc, argv, &words);
+    if (!command)
+        return rf_fail(err, RF_USAGE, "unknown command");
+    return rf_command_check(command, argc - words + 1, argv + words - 1, err);
+}
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
     char **words;
@@ -35,6 +45,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     rf_error *error = NULL;
+    if (count > 1 && strcmp(words[0], "parse") == 0)
+        return parse(count - 1, words + 1, &error) < 0 ? rf_say_error(error) : RF_OK;
     if (count == 2 && strcmp(words[0], "pages") == 0)
         return rf_manual_write(words[1], &error) < 0 ? rf_say_error(error) : RF_OK;
     for (size_t i = 0; count == 1 && i < RF_COUNT(documents); i++) {
@@ -49,7 +61,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_manual = {
     .name = "manual",
-    .usage = "pages DIR | bash-completion | zsh-completion | commands",
+    .usage = "pages DIR | bash-completion | zsh-completion | commands | parse -- COMMAND…",
     .summary = "generate the manual pages, shell completion or a JSON list of the commands",
     .hidden = true,
     .run = run,

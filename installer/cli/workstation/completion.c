@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The completion scripts for bash and zsh. */
 #include "base/core/memory.h"
+#include "installer/cli/command_line.h"
 #include "installer/cli/subcommand.h"
 #include "installer/cli/workstation/manual.h"
 
@@ -20,12 +21,7 @@ static enum kind kind_of(const char *placeholder)
 /* What the usage line takes besides its options' values. */
 static enum kind arguments_of(const struct rf_subcommand *command)
 {
-    rf_autofree char *usage = rf_strdup(command->usage);
-    for (const struct rf_option *option = command->options; option && option->name; option++) {
-        rf_autofree char *before = RF_STEAL(usage);
-        rf_autofree char *spelled = rf_format("--%s %s", option->name, option->value ? option->value : "");
-        usage = option->value ? rf_replace(before, spelled, "") : rf_strdup(before);
-    }
+    rf_autofree char *usage = rf_command_arguments(command);
     return kind_of(usage);
 }
 

@@ -102,8 +102,8 @@ static char *main_page(void)
         rf_append(&page, ".TP\n.BR %s (1)\n", escaped);
         put_sentence(&page, command->summary);
     }
-    rf_append(&page, ".SH EXIT STATUS\n.TP\n0\nSuccess.\n.TP\n1\nThe profile or recipe is invalid.\n"
-                     ".TP\n2\nThe machine is unsuitable, or a disk holds foreign data.\n.TP\n3\nThe operation failed.\n"
+    rf_append(&page, ".SH EXIT STATUS\n.TP\n0\nSuccess.\n.TP\n1\nInvalid input, such as a profile.\n"
+                     ".TP\n2\nRefused or postponed.\n.TP\n3\nThe operation failed.\n"
                      ".TP\n64\nUsage error.\n"
                      ".SH ENVIRONMENT\n.TP\n.B RICHTFEST_RECIPES\nThe directory with the guest recipes.\n"
                      ".SH SEE ALSO\nThe manual is in\n.I share/doc/richtfest\nbelow the installation prefix.\n"

@@ -10,3 +10,6 @@ int rf_manual_write(const char *directory, rf_error **err);
 /* The completion scripts. The caller frees them. */
 char *rf_completion_bash(void);
 char *rf_completion_zsh(void);
+
+/* The text of docs/reference/commands.md. The caller frees it. */
+char *rf_command_reference(void);

@@ -145,7 +145,7 @@ cockpit.locale({
         "Source": "Herkunft",
         "Start at once, and fetch the data in the background": "Sofort starten und die Daten im Hintergrund laden",
         "Surname": "Nachname",
-        "The audit log has a gap": "Das Audit-Protokoll hat eine Lücke",
+        "The audit log or its copy is incomplete": "Das Audit-Protokoll oder seine Kopie ist unvollständig",
         "The backups need attention": "Handlungsbedarf bei den Sicherungen",
         "The guest starts on $0 from its copy. If $1 is only cut off, the guest runs twice.":
             "Der Gast startet auf $0 aus seiner Kopie. Ist $1 nur vom Netz getrennt, läuft der Gast doppelt.",

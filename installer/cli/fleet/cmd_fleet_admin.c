@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest fleet remove-admin. Each node gets its own stored profile without the admin, so that no other pending
+ * change is rolled out with it, and no failing node has to stop the others. */
+#include "base/core/file.h"
+#include "base/core/units.h"
+#include "image/medium/signers.h"
+#include "installer/cli/fleet/fleet_command.h"
+#include "installer/fleet/admin_files.h"
+#include "installer/fleet/exposure.h"
+#include "installer/fleet/plan.h"
+#include "installer/fleet/status.h"
+#include "profiles/admin_edit.h"
+#include "profiles/yaml/emit.h"
+#include "profiles/yaml/yaml.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+enum { RETRY_SECONDS = 5 };
+
+struct removal {
+    struct rf_fleet_command command;
+    const char *name;
+    char *mark; /* the suffix of the file that says that a node's secrets were replaced */
+    json_t *keys, *details;
+};
+
+#define FOR_TASKS(task, self)                                                                                          \
+    for (struct rf_fleet_task *task = (self)->command.batch.tasks;                                                     \
+         task < (self)->command.batch.tasks + (self)->command.fleet.count; task++)
+
+static void removal_clear(struct removal *self)
+{
+    rf_fleet_command_close(&self->command);
+    free(self->mark);
+    json_decref(self->keys);
+    json_decref(self->details);
+}
+
+static bool is_exposed(const struct removal *self, const struct rf_fleet_node *node)
+{
+    rf_autojson json_t *reasons = rf_fleet_exposure(node, self->keys, self->name);
+    return json_array_size(reasons);
+}
+
+static bool follows_leader(const struct rf_fleet_node *node)
+{
+    return node->cluster && !json_is_true(json_object_get(node->row, "leader"));
+}
+
+static int find_keys(struct removal *self, rf_error **err)
+{
+    const struct rf_argv *given = &self->command.options.keys;
+    rf_autofree char *silent = NULL;
+    bool locked = false;
+    self->keys = rf_fleet_admin_keys(&self->command.fleet, self->name);
+    FOR_TASKS(task, self)
+    {
+        locked |= rf_fleet_has_locked(task->node, self->name);
+        if (rf_fleet_row_is(task->node->row, "failed"))
+            rf_append(&silent, "%s %s", silent ? "" : "; these nodes did not answer:", task->node->id);
+    }
+    if (!locked && !json_object_size(self->keys))
+        return rf_fail(err, RF_BAD_PROFILE, "no profile and no node that answered has an admin %s%s", self->name,
+                       silent ?: "");
+    for (size_t i = 0; i < given->count; i++)
+        json_object_set(self->keys, given->words[i], json_true());
+    if (!json_object_size(self->keys))
+        return rf_fail(err, RF_BAD_PROFILE,
+                       "the keys of the former admin %s are no longer known; name them with --key%s", self->name,
+                       silent ?: "");
+    return 0;
+}
+
+/* Emitting resolves any aliases, but loses the comments. */
+static char *without_admin(const char *text, const rf_node *stored, const char *name)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autosecret char *flat = rf_yaml_emit(stored);
+    rf_autonode rf_node *again = rf_yaml_read("", flat, strlen(flat), &ignored);
+    const rf_node *entry = rf_admin_entry(again, name);
+    return rf_admin_delete(text, stored, rf_admin_entry(stored, name))
+               ?: entry ? rf_admin_delete(flat, again, entry)
+                        : NULL;
+}
+
+/* A profile without the admin is applied again, because its last run may not have got far enough. A member that still
+ * has the admin gets the change from its leader. */
+static void prepare(const struct removal *self, struct rf_fleet_task *task)
+{
+    rf_autonode rf_node *stored = rf_fleet_pulled(task);
+    const bool listed = rf_admin_entry(stored, self->name);
+    if (listed && follows_leader(task->node))
+        return;
+    task->payload = listed ? without_admin(task->output, stored, self->name) : rf_strdup(task->output);
+    if (!stored || !task->payload)
+        rf_fleet_task_fail(task, "its stored profile cannot be edited");
+}
+
+static int prepare_all(struct removal *self, rf_error **err)
+{
+    struct rf_fleet_batch *batch = &self->command.batch;
+    FOR_TASKS(task, self)
+    {
+        if (!task->failure && !is_exposed(self, task->node))
+            task->state = RF_TASK_UNCHANGED;
+    }
+    if (rf_fleet_batch_run(batch, "pull", err) < 0)
+        return -1;
+    rf_autofree char *signer =
+        batch->list ? rf_signers_identify(&rf_signed_request, batch->list, batch->signature, NULL) : NULL;
+    if (rf_fleet_admin_owns(batch->fleet, self->name, signer))
+        return rf_fail(err, RF_BAD_MACHINE, "you sign with a key of %s; another admin must run this command",
+                       self->name);
+    FOR_TASKS(task, self)
+    {
+        if (task->state == RF_TASK_UNTOUCHED)
+            prepare(self, task);
+    }
+    return 0;
+}
+
+static bool confirm(const struct removal *self)
+{
+    const struct rf_fleet_options *options = &self->command.options;
+    size_t count = 0;
+    FOR_TASKS(task, self)
+    {
+        count += task->state == RF_TASK_UNTOUCHED;
+        if (task->failure)
+            fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
+    }
+    if (options->replace_secrets)
+        fputs("Replacing the secrets disconnects every VPN device of these customers until it is set up again.\n",
+              stderr);
+    rf_autofree char *question =
+        rf_format("Delete %s from the profiles and from %zu node%s?", self->name, count, count == 1 ? "" : "s");
+    return options->yes || rf_fleet_confirm(question, "--yes");
+}
+
+static bool awaits_leader(const struct removal *self, const struct rf_fleet_task *member)
+{
+    FOR_TASKS(task, self)
+    {
+        if (!member->payload && rf_fleet_same_cluster(task->node, member->node) && task->payload && !task->failure)
+            return true;
+    }
+    return false;
+}
+
+static void ask_again(void *data, size_t index)
+{
+    const struct removal *self = data;
+    const struct rf_fleet_batch *batch = &self->command.batch;
+    const struct rf_fleet_task *task = &batch->tasks[index];
+    const double deadline = rf_now() + (awaits_leader(self, task) ? batch->patience : 0);
+    if (task->state == RF_TASK_UNCHANGED || rf_fleet_row_is(task->node->row, "failed"))
+        return;
+    for (bool told = false;; told = true, sleep(RETRY_SECONDS)) {
+        rf_fleet_ask(batch->fleet, task->node);
+        const bool unfinished = !rf_fleet_has_locked(task->node, self->name) ||
+                                json_array_size(json_object_get(task->node->trusted, "unknown"));
+        if (!task->node->trusted || !unfinished || !is_exposed(self, task->node) || rf_now() > deadline)
+            return;
+        if (!told)
+            fprintf(stderr, "%s: waiting up to %u s for the change from its cluster\n", task->node->id,
+                    batch->patience);
+    }
+}
+
+/* What counts is the node's state afterwards, not whether the request succeeded. */
+static void judge(const struct removal *self, struct rf_fleet_task *task)
+{
+    json_t *reasons = rf_fleet_exposure(task->node, self->keys, self->name);
+    rf_autofree char *failure = RF_STEAL(task->failure), *text = NULL;
+    json_object_set_new(self->details, task->node->id, json_pack("{s:o}", "exposure", reasons));
+    for (size_t i = 0; i < json_array_size(reasons); i++)
+        rf_append(&text, "%s%s", i ? "; " : "", json_string_value(json_array_get(reasons, i)));
+    if (text && failure && !strstr(text, failure))
+        rf_append(&text, " (%s)", failure);
+    if (text)
+        rf_fleet_task_fail(task, "the key may still work: %s", text);
+    else if (failure)
+        task->state = task->request.action ? RF_TASK_DONE : RF_TASK_UNCHANGED;
+}
+
+static int lock_out(struct removal *self, rf_error **err)
+{
+    struct rf_fleet *fleet = &self->command.fleet;
+    FOR_TASKS(task, self)
+    { /* an admin who came back has seen the new secrets */
+        rf_autofree char *path = rf_fleet_state_path(fleet, task->node->id, self->mark);
+        if (task->node->trusted && !rf_fleet_has_locked(task->node, self->name) && rf_remove_file(path, err) < 0)
+            return -1;
+    }
+    if (rf_fleet_admin_delete(fleet, self->name, self->keys, err) < 0 ||
+        rf_fleet_command_change_all(&self->command, "apply", err) < 0)
+        return -1;
+    rf_fleet_parallel(fleet, fleet->count, ask_again, self);
+    FOR_TASKS(task, self)
+    {
+        judge(self, task);
+    }
+    return 0;
+}
+
+/* While the key works on any member, the admin could export the new secrets too. */
+static const char *obstacle(const struct removal *self, const struct rf_fleet_task *own)
+{
+    size_t members = 0;
+    FOR_TASKS(task, self)
+    {
+        members += rf_fleet_same_cluster(task->node, own->node) && !is_exposed(self, task->node);
+    }
+    if (members < own->node->members)
+        return "a member of its cluster is not selected, or the key may work there";
+    return json_is_true(json_object_get(own->node->row, "fleet")) ? NULL : "it accepts no fleet requests";
+}
+
+static void request_secrets(const struct removal *self, struct rf_fleet_task *task)
+{
+    rf_autofree char *path = rf_fleet_state_path(&self->command.fleet, task->node->id, self->mark);
+    if (task->failure)
+        return;
+    if (rf_exists(path) || !rf_fleet_has_locked(task->node, self->name)) {
+        fprintf(stderr, "%s keeps its secrets: %s\n", task->node->id,
+                rf_exists(path) ? "an earlier run has replaced them" : "it has no account of that name");
+    } else if (obstacle(self, task)) {
+        rf_fleet_task_fail(task, "the key is gone, but the secrets are unchanged: %s", obstacle(self, task));
+    } else if (!follows_leader(task->node)) {
+        rf_free_secret(task->payload);
+        task->payload = rf_strdup(self->name);
+        task->state = RF_TASK_UNTOUCHED;
+    }
+}
+
+static int replace_secrets(struct removal *self, rf_error **err)
+{
+    rf_autojson json_t *record = json_pack("{s:I}", "time", (json_int_t)time(NULL));
+    FOR_TASKS(task, self)
+    {
+        request_secrets(self, task);
+    }
+    if (rf_fleet_command_change_all(&self->command, "revoke", err) < 0)
+        return -1;
+    FOR_TASKS(task, self)
+    {
+        if (!task->request.action)
+            continue;
+        rf_autofree char *failure = RF_STEAL(task->failure);
+        json_object_set_new(json_object_get(self->details, task->node->id), "secrets_replaced", json_boolean(!failure));
+        if (failure)
+            rf_fleet_task_fail(task, "the key is gone, but replacing the secrets failed: %s", failure);
+        else if (rf_fleet_state_save(&self->command.fleet, task->node->id, self->mark, record, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
+{
+    RF_CLEANUP(removal_clear) struct removal self = {.details = json_object()};
+    rf_error *error = NULL;
+    const int code = rf_fleet_command_open(&self.command, subcommand, argc, argv, "an admin's name");
+    if (code != RF_OK)
+        return code;
+    self.name = *self.command.arguments;
+    self.mark = rf_format("revoked-%s", self.name);
+    if (strlen(self.name) > 32 || fnmatch("+([A-Za-z0-9._-])", self.name, FNM_EXTMATCH) != 0)
+        return rf_say_usage(subcommand, "expected an account name from `node.admins`");
+    if (rf_fleet_command_ask(&self.command, &error) < 0 || find_keys(&self, &error) < 0 ||
+        prepare_all(&self, &error) < 0)
+        return rf_say_error(error);
+    if (!confirm(&self))
+        return RF_BAD_MACHINE;
+    if (lock_out(&self, &error) < 0 || (self.command.options.replace_secrets && replace_secrets(&self, &error) < 0))
+        return rf_say_error(error);
+    if (!self.command.options.replace_secrets)
+        fprintf(stderr, "This does not replace the passwords and VPN keys that %s knew; --replace-secrets does.\n",
+                self.name);
+    rf_fleet_say_left_out(&self.command.fleet);
+    return rf_fleet_command_end(&self.command, self.details);
+}
+
+static const struct rf_option known[] = {
+    RF_FLEET_FLAG(replace_secrets, "replace-secrets", "also run `admin revoke`, which disconnects every VPN device"),
+    RF_FLEET_LIST(keys, "key", "FINGERPRINT", "also look for this key of the admin; may be repeated"),
+    RF_FLEET_CHANGE_OPTIONS,
+    {0}};
+
+const struct rf_subcommand rf_cmd_fleet_remove_admin = {
+    .name = "fleet remove-admin",
+    .usage = "DIR NAME [--replace-secrets] [--yes] [OPTION…]",
+    .summary = "remove an admin from all profiles and nodes, and verify it",
+    .options = known,
+    .help = "Rolls out no other change of the profiles, and continues after a failure. Repeating it is safe.\n"
+            "Exit status 1: there is no such admin. Exit status 2: not confirmed.\n"
+            "Exit status 3: the admin's key may still work on a node, or its secrets could not be replaced.\n",
+    .run = run,
+};

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/fleet/admin_files.h"
+
+#include "base/core/file.h"
+#include "base/core/printable.h"
+#include "installer/status/trusted_keys.h"
+#include "postinstall/host/admins.h"
+#include "profiles/admin_edit.h"
+#include "profiles/yaml/yaml.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#define RECORD "former-admin"
+
+enum { RECORD_MAX = 16 << 20 };
+
+/* Only what came from a profile: the admin's ~/.ssh may hold other people's keys. */
+static void collect(json_t *keys, const json_t *listed, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        const json_t *entry = json_array_get(listed, i);
+        const char *where = rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN, *key = rf_json_string(entry, "key");
+        if ((strcmp(where, RF_KEY_OF_ADMIN) == 0 || strstr(where, RF_SSH_KEYS_DIR)) &&
+            strcmp(rf_json_string(entry, "name") ?: "", name) == 0)
+            json_object_set(keys, key, json_true());
+    }
+}
+
+static json_t *in_profiles(const struct rf_fleet *fleet, const char *name)
+{
+    json_t *keys = json_object();
+    for (size_t i = 0; i < fleet->count; i++)
+        collect(keys, fleet->nodes[i].keys, name);
+    return keys;
+}
+
+bool rf_fleet_admin_owns(const struct rf_fleet *fleet, const char *name, const char *key)
+{
+    rf_autojson json_t *keys = in_profiles(fleet, name);
+    return json_object_get(keys, key);
+}
+
+json_t *rf_fleet_admin_keys(const struct rf_fleet *fleet, const char *name)
+{
+    rf_autofree char *path = rf_fleet_state_path(fleet, name, RECORD);
+    json_t *keys = in_profiles(fleet, name);
+    json_object_update_new(keys, rf_json_load(path, RECORD_MAX, NULL));
+    for (size_t i = 0; i < fleet->count; i++) {
+        collect(keys, json_object_get(fleet->nodes[i].row, "admins"), name);
+        collect(keys, json_object_get(fleet->nodes[i].trusted, "keys"), name);
+    }
+    return keys;
+}
+
+static void edit(const char *path, const char *name)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autofree char *shown = rf_printable(rf_strdup(path));
+    rf_autosecret char *text = NULL;
+    struct stat status;
+    size_t size;
+    if (stat(path, &status) < 0 || rf_read_file(path, RF_PROFILE_MAX, &text, &size, NULL) < 0)
+        return;
+    rf_autonode rf_node *root = rf_yaml_read(path, text, size, &ignored);
+    const rf_node *entry = rf_admin_entry(root, name);
+    rf_autosecret char *edited = entry ? rf_admin_delete(text, root, entry) : NULL;
+    if (edited && rf_write_file(path, edited, strlen(edited), status.st_mode & ACCESSPERMS, NULL) == 0)
+        fprintf(stderr, "Deleted %s from %s.\n", name, shown);
+    else if (entry)
+        fprintf(stderr, "richtfest: warning: cannot edit %s; delete %s at line %u yourself\n", shown, name,
+                entry->line);
+}
+
+static rf_profile *profile_of(const struct rf_fleet_node *node)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_profile *profile = NULL;
+    rf_profile_load(node->file, &profile, &ignored, NULL);
+    return profile;
+}
+
+static void add_file(json_t *files, const char *path)
+{
+    rf_autofree char *real = realpath(path, NULL);
+    json_object_set_nocheck(files, real, json_true());
+}
+
+int rf_fleet_admin_delete(struct rf_fleet *fleet, const char *name, const json_t *keys, rf_error **err)
+{
+    rf_autojson json_t *files = json_object();
+    if (rf_fleet_state_save(fleet, name, RECORD, keys, err) < 0)
+        return -1;
+    for (size_t i = 0; i < fleet->count; i++) {
+        rf_autoprofile rf_profile *profile = profile_of(&fleet->nodes[i]);
+        add_file(files, fleet->nodes[i].file);
+        for (size_t k = 0; profile && k < profile->included.count; k++)
+            add_file(files, profile->included.files[k]);
+    }
+    for (void *at = json_object_iter(files); at; at = json_object_iter_next(files, at))
+        edit(json_object_iter_key(at), name);
+    for (struct rf_fleet_node *node = fleet->nodes; node < fleet->nodes + fleet->count; node++) {
+        rf_autoprofile rf_profile *profile = profile_of(node);
+        json_decref(node->keys);
+        node->keys = profile ? rf_profile_keys(profile) : NULL;
+        if (!profile && !node->problem)
+            fprintf(stderr, "richtfest: warning: the profile of %s is invalid without %s; add another admin\n",
+                    node->id, name);
+    }
+    return 0;
+}

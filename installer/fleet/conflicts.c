@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/fleet/conflicts.h"
+
+#include "base/core/memory.h"
+
+#include <string.h>
+
+struct setting {
+    const char *key, *value;
+    const char *owner; /* profiles with the same one may share the value */
+    const char *harm;  /* also tells the kinds of values apart */
+};
+
+static void compare(const struct rf_conflicts *conflicts, const rf_profile *profile, const struct setting *setting,
+                    rf_problems *warnings)
+{
+    rf_autofree char *id = rf_format("%s %s", setting->harm, setting->value);
+    const json_t *first = json_object_get(conflicts->seen, id);
+    if (!first) {
+        json_object_set_new(conflicts->seen, id,
+                            json_pack("{s:o,s:o,s:s}", "owner", json_string_nocheck(setting->owner), "file",
+                                      json_string_nocheck(profile->file), "key", setting->key));
+    } else if (strcmp(rf_json_string(first, "owner"), setting->owner) != 0) {
+        rf_problem_at(warnings, profile->file, 0, 0, setting->key, "%s has the same value, so %s",
+                      rf_json_string(first, "file"), setting->harm);
+        json_object_set_new_nocheck(conflicts->files, profile->file, json_string(setting->key));
+        json_object_set_nocheck(conflicts->files, rf_json_string(first, "file"), json_object_get(first, "key"));
+    }
+}
+
+/* One spelling for each repository; NULL for a path on the node itself. */
+static char *repository_id(const char *repository)
+{
+    if (!repository || *repository == '/')
+        return NULL;
+    rf_autofree char *secure = rf_replace(repository, "https://", ""), *bare = rf_replace(secure, "http://", "");
+    char *id = rf_replace(bare, ":443/", "/");
+    for (size_t length = strlen(id); length && id[length - 1] == '/';)
+        id[--length] = '\0';
+    return id;
+}
+
+void rf_conflicts_add(struct rf_conflicts *conflicts, const rf_profile *profile, rf_problems *warnings)
+{
+    static const char readable[] = "each customer's node could read or prune the other's backups";
+    const bool drill = profile->backup.read_only; /* it reads another node's repository on purpose */
+    rf_autofree char *first = repository_id(drill ? NULL : profile->backup.repository);
+    rf_autofree char *copy = repository_id(drill ? NULL : profile->backup.copy.repository);
+    const struct setting settings[] = {
+        {"node.id", profile->node.id, profile->file, "`richtfest fleet` can manage neither node"},
+        {"node.hostname", profile->node.hostname, profile->node.id, "only one of the nodes can be reached"},
+        {"monitoring.heartbeat", profile->monitoring.heartbeat, profile->node.id,
+         "one node's calls hide that the other is down"},
+        {"backup.repository", first, rf_profile_identity(profile), readable},
+        {"backup.copy.repository", copy, rf_profile_identity(profile), readable}};
+    if (!conflicts->seen)
+        *conflicts = (struct rf_conflicts){json_object(), json_object()};
+    for (size_t i = 0; i < RF_COUNT(settings); i++)
+        if (settings[i].value)
+            compare(conflicts, profile, &settings[i], warnings);
+}
+
+void rf_conflicts_clear(struct rf_conflicts *conflicts)
+{
+    json_decref(RF_STEAL(conflicts->seen));
+    json_decref(RF_STEAL(conflicts->files));
+}

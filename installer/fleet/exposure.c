@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/fleet/exposure.h"
+
+#include "base/core/printable.h"
+#include "installer/fleet/status.h"
+#include "installer/status/trusted_keys.h"
+
+#include <string.h>
+
+enum { REASONS_MAX = 20 };
+
+static bool contains(const json_t *texts, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(texts); i++)
+        if (strcmp(json_string_value(json_array_get(texts, i)) ?: "", text) == 0)
+            return true;
+    return false;
+}
+
+static void add(json_t *reasons, const char *prefix, const char *text)
+{
+    rf_autofree char *reason = rf_printable(rf_format("%s %.400s", prefix, text ?: ""));
+    if (json_array_size(reasons) < REASONS_MAX && !contains(reasons, reason))
+        json_array_append_new(reasons, json_string(reason));
+}
+
+static void add_places(json_t *reasons, const char *prefix, const json_t *listed, const json_t *keys, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        const json_t *entry = json_array_get(listed, i);
+        if (json_object_get(keys, rf_json_string(entry, "key")) ||
+            (name && strcmp(rf_json_string(entry, "name") ?: "", name) == 0))
+            add(reasons, prefix, rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN);
+    }
+}
+
+json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, const char *name)
+{
+    const json_t *listed = json_object_get(node->trusted, "keys"), *unknown = json_object_get(node->trusted, "unknown");
+    json_t *reasons = json_array();
+    add_places(reasons, "it is in", json_object_get(node->row, "admins"), keys, name);
+    add_places(reasons, "it is in", listed, keys, name);
+    if (rf_fleet_row_is(node->row, "failed"))
+        add(reasons, "cannot tell:", rf_fleet_row_problem(node->row));
+    else if (!json_is_true(json_object_get(node->row, "applied")))
+        add(reasons, "cannot tell:", "the node's last run did not succeed");
+    else if (!json_array_size(listed) || !json_is_array(unknown))
+        add(reasons, "cannot tell:", "the node does not report the keys that sshd accepts; upgrade or unlock it");
+    for (size_t i = 0; i < json_array_size(unknown); i++)
+        add(reasons, "cannot tell:", json_string_value(json_array_get(unknown, i)));
+    if (!json_array_size(reasons))
+        add_places(reasons, "the next apply would add it to", node->keys, keys, name);
+    return reasons;
+}
+
+bool rf_fleet_has_locked(const struct rf_fleet_node *node, const char *name)
+{
+    return contains(json_object_get(node->trusted, "locked"), name);
+}
+
+bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *fingerprint)
+{
+    const bool same = node->own && !contains(json_object_get(node->row, "drift"), RF_KEY_OF_SIGNER);
+    const json_t *listed = json_object_get(node->trusted, "keys") ?: same ? node->keys : NULL;
+    bool restricted = false;
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        const json_t *entry = json_array_get(listed, i);
+        if (strcmp(rf_json_string(entry, "where") ?: "", RF_KEY_OF_SIGNER) != 0)
+            continue;
+        if (fingerprint && strcmp(rf_json_string(entry, "key") ?: "", fingerprint) == 0)
+            return true;
+        restricted = true;
+    }
+    return !restricted;
+}

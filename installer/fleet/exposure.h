@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Whether a key may still work on a node that has been asked. Whatever is unknown counts as yes. */
+#pragma once
+
+#include "installer/fleet/inventory.h"
+
+/* The reasons as printable texts; none if the node vouches for the opposite. `keys` is {FINGERPRINT: true}. Any key of
+ * the account `name` (optional) counts too. The caller owns the array. */
+json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, const char *name);
+
+/* Whether the node reports that it has locked this former admin's account. */
+bool rf_fleet_has_locked(const struct rf_fleet_node *node, const char *name);
+
+/* False if the node is known to have `updates.signers` without this key, which may be NULL. */
+bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *fingerprint);

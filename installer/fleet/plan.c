@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/fleet/plan.h"
+
+#include "base/core/printable.h"
+#include "profiles/diff.h"
+#include "profiles/yaml/yaml.h"
+
+#include <string.h>
+
+enum { LINES_MAX = 5000 };
+
+rf_node *rf_fleet_pulled(const struct rf_fleet_task *task)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    const size_t size = task->output && !task->failure ? strlen(task->output) : 0;
+    rf_autonode rf_node *root =
+        size && size <= RF_PROFILE_MAX + 1 ? rf_yaml_read("", task->output, size, &ignored) : NULL;
+    return root && root->kind == RF_NODE_MAP ? RF_STEAL(root) : NULL;
+}
+
+/* Other keys differ too on a cluster's member, but stay as they are. */
+static bool drifts(const json_t *drift, const char *key)
+{
+    for (size_t i = 0; i < json_array_size(drift); i++) {
+        const char *section = json_string_value(json_array_get(drift, i)) ?: "";
+        if (strncmp(key, section, strlen(section)) == 0 && strchr(".[", key[strlen(section)]))
+            return true;
+    }
+    return false;
+}
+
+/* Null if the stored profile is unreadable. */
+static json_t *changes_of(const struct rf_fleet_task *task)
+{
+    rf_autonode rf_node *stored = rf_fleet_pulled(task);
+    if (!stored)
+        return json_null();
+    rf_autojson json_t *all = rf_profile_diff(stored, task->source->document);
+    json_t *changes = json_array();
+    for (size_t i = 0; i < json_array_size(all); i++)
+        if (!task->node->cluster ||
+            drifts(json_object_get(task->node->row, "drift"), rf_json_string(json_array_get(all, i), "key")))
+            json_array_append(changes, json_array_get(all, i));
+    return changes;
+}
+
+/* The steps end at the empty line before the profile's summary. */
+static char *steps_of(const struct rf_fleet_task *task)
+{
+    char *steps = rf_printable_lines(rf_strdup(task->output ?: "It gets the profile from its cluster."));
+    char *end = strstr(steps, "\n\nGuest ") ?: strstr(steps, "\n\nBackups: ");
+    if (end)
+        *end = '\0';
+    end = strchr(steps, '\n');
+    for (int lines = 1; end && lines < LINES_MAX; lines++)
+        end = strchr(end + 1, '\n');
+    if (end && end[1]) {
+        *end = '\0';
+        rf_append(&steps, "\n(the rest of this plan is not shown)");
+    }
+    return steps;
+}
+
+static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
+{
+    json_t *drift = json_object_get(task->node->row, "drift"), *changes = json_object_get(plan, "changes");
+    rf_autofree char *steps = steps_of(task);
+    fprintf(out, "%s: %s", task->node->id, json_array_size(drift) ? "changes" : "repeats its unfinished run");
+    for (size_t i = 0; i < json_array_size(drift); i++)
+        fprintf(out, "%s %s", i ? "," : "", json_string_value(json_array_get(drift, i)));
+    if (!json_is_array(changes))
+        fputs("\n  The old values are unknown, because the node's profile cannot be parsed.", out);
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        rf_autofree char *line = rf_profile_change_text(json_array_get(changes, i));
+        fprintf(out, "\n  %s", line);
+    }
+    rf_autofree char *worded = rf_replace(steps, "Nothing to do.", "The profile is stored; no further step is needed.");
+    rf_autofree char *indented = rf_replace(worded, "\n", "\n  "); /* so that it cannot pose as another node's plan */
+    fprintf(out, "\n  %s\n\n", indented);
+    json_object_update_new(plan, json_pack("{s:O,s:s}", "drift", drift, "plan", steps));
+}
+
+json_t *rf_fleet_plans(struct rf_fleet_batch *batch, FILE *out, rf_error **err)
+{
+    rf_autojson json_t *plans = json_object();
+    const struct rf_fleet_task *const end = batch->tasks + batch->fleet->count;
+    if (rf_fleet_batch_run(batch, "pull", err) < 0)
+        return NULL;
+    for (struct rf_fleet_task *task = batch->tasks; task < end; task++) {
+        if (task->state == RF_TASK_UNTOUCHED)
+            json_object_set_new(plans, task->node->id, json_pack("{s:o}", "changes", changes_of(task)));
+        rf_free_secret(RF_STEAL(task->output));
+    }
+    if (rf_fleet_batch_run(batch, "plan", err) < 0)
+        return NULL;
+    for (const struct rf_fleet_task *task = batch->tasks; task < end; task++)
+        if (json_object_get(plans, task->node->id))
+            show(task, json_object_get(plans, task->node->id), out);
+    return RF_STEAL(plans);
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* What applying the profiles would change. */
+#pragma once
+
+#include "installer/fleet/task.h"
+
+/* Fetches the stored profiles and the plans of the untouched tasks, after rf_rollout_profiles, and prints them. Returns
+ * {NODE: {"drift", "changes", "plan"}}, which the caller owns. */
+json_t *rf_fleet_plans(struct rf_fleet_batch *batch, FILE *out, rf_error **err);
+
+/* The document in the output of a `pull`; NULL if there is none. The caller frees it. */
+rf_node *rf_fleet_pulled(const struct rf_fleet_task *task);

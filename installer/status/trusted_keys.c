@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/status/trusted_keys.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "base/core/printable.h"
+#include "installer/run/actor.h"
+#include "postinstall/guest/configure.h"
+#include "postinstall/guest/untold.h"
+#include "postinstall/host/admins.h"
+#include "profiles/schema/sshkey.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <pwd.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define BLANKS " \t\r"
+
+enum { FILE_MAX = 1 << 20, KEYS_MAX = 1000, DOUBTS_MAX = 20, INCLUDE_DEPTH = 4 };
+
+struct search {
+    const rf_node_model *model;
+    json_t *keys, *unknown;
+    json_t *patterns; /* of AuthorizedKeysFile, as a set */
+    bool root_refused, root_permitted;
+};
+
+static json_t *text_json(const char *text)
+{
+    rf_autofree char *copy = text ? rf_printable(rf_format("%.300s", text)) : NULL;
+    return json_pack("s?", copy);
+}
+
+static void add_fingerprint(json_t *keys, const char *fingerprint, const char *name, const char *where)
+{
+    if (fingerprint && json_array_size(keys) < KEYS_MAX)
+        json_array_append_new(
+            keys, json_pack("{s:s,s:o,s:o}", "key", fingerprint, "name", text_json(name), "where", text_json(where)));
+}
+
+static void add_key(json_t *keys, const char *line, const char *name, const char *where)
+{
+    rf_autofree char *fingerprint = rf_ssh_key_fingerprint(line ?: "");
+    add_fingerprint(keys, fingerprint, name, where);
+}
+
+static void doubt(const struct search *search, const char *subject, const char *why)
+{
+    rf_autofree char *text = rf_format("%s %s", subject, why);
+    if (json_array_size(search->unknown) < DOUBTS_MAX)
+        json_array_append_new(search->unknown, text_json(text));
+}
+
+json_t *rf_profile_keys(const rf_profile *profile)
+{
+    json_t *keys = json_array();
+    for (size_t i = 0; i < profile->node.admins_count; i++) {
+        const struct rf_admin *admin = &profile->node.admins[i];
+        for (size_t k = 0; k < admin->ssh_keys_count; k++)
+            add_key(keys, admin->ssh_keys[k], admin->name, RF_KEY_OF_ADMIN);
+        for (size_t k = 0; k < admin->recipient_keys_count; k++)
+            add_key(keys, admin->recipient_keys[k], admin->name, RF_KEY_OF_ADMIN);
+    }
+    for (size_t i = 0; i < profile->updates.signers_count; i++)
+        add_key(keys, profile->updates.signers[i], NULL, RF_KEY_OF_SIGNER);
+    return keys;
+}
+
+/* A user may have put a FIFO or a device there; sshd reads neither. */
+static char *read_text(const struct search *search, const char *path)
+{
+    struct stat status;
+    char *text = NULL;
+    size_t size = 0;
+    if (stat(path, &status) < 0 ? errno == ENOENT || errno == ENOTDIR : !S_ISREG(status.st_mode))
+        return NULL;
+    rf_autofd int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd < 0 || rf_read_fd(fd, path, FILE_MAX, &text, &size, NULL) < 0 || strlen(text) != size)
+        doubt(search, path, "cannot be read in full");
+    return text;
+}
+
+static void read_config(struct search *search, const char *pattern, unsigned depth);
+
+/* Every Match block counts, which `sshd -T` cannot do. */
+static void take_setting(struct search *search, const char *name, const char *value, unsigned depth)
+{
+    if (strcasecmp(name, "Include") == 0)
+        read_config(search, value, depth + 1);
+    else if (strcasecmp(name, "AuthorizedKeysFile") == 0)
+        json_object_set(search->patterns, value, json_true());
+    else if (strcasecmp(name, "PermitRootLogin") == 0)
+        *(strcasecmp(value, "no") == 0 ? &search->root_refused : &search->root_permitted) = true;
+    else if ((!strcasecmp(name, "AuthorizedKeysCommand") || !strcasecmp(name, "TrustedUserCAKeys")) &&
+             strcasecmp(value, "none") != 0)
+        doubt(search, name, "is set for sshd");
+    else if (strcasecmp(name, "UsePAM") == 0 && strcasecmp(value, "yes") != 0)
+        doubt(search, name, "is off, so sessions are not recorded");
+}
+
+static void read_config(struct search *search, const char *pattern, unsigned depth)
+{
+    rf_autofree char *full = rf_node_path(search->model, "%s%s", *pattern == '/' ? "" : "/etc/ssh/", pattern);
+    RF_CLEANUP(globfree) glob_t found = {0};
+    if (depth > INCLUDE_DEPTH)
+        doubt(search, pattern, "is included too deeply");
+    else
+        glob(full, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        rf_autofree char *text = read_text(search, found.gl_pathv[i]);
+        for (char *rest = text, *line, *words; (line = strsep(&rest, "\n"));) {
+            const char *name = strtok_r(line, BLANKS "=\"", &words), *value;
+            while (name && (value = strtok_r(NULL, BLANKS "=\"'", &words)) && *value != '#')
+                take_setting(search, name, value, depth);
+        }
+    }
+}
+
+/* Options may precede the key, and may quote another one, so every pair of words is tried. */
+static void read_key_line(const struct search *search, char *line, const char *user, const char *path)
+{
+    const bool authority = strcasestr(line, "cert-authority");
+    char *words;
+    const char *type = strtok_r(line, BLANKS, &words);
+    if (!type || *type == '#')
+        return;
+    if (authority)
+        doubt(search, path, "trusts a certificate authority");
+    for (const char *blob; (blob = strtok_r(NULL, BLANKS, &words)); type = blob) {
+        rf_autofree char *key =
+            rf_format("%s %s", strncmp(type, "rsa-sha2-", strlen("rsa-sha2-")) ? type : "ssh-rsa", blob);
+        add_key(search->keys, key, user, path);
+    }
+}
+
+static void read_keys(const struct search *search, const char *path, const char *user)
+{
+    rf_autofree char *full = rf_node_path(search->model, "%s", path), *text = read_text(search, full);
+    for (char *rest = text, *line; (line = strsep(&rest, "\n"));)
+        read_key_line(search, line, user, path);
+}
+
+/* sshd_config(5), TOKENS */
+static char *expand(const char *pattern, const struct passwd *user)
+{
+    rf_autofree char *uid = rf_format("%u", user->pw_uid), *home = rf_replace(pattern, "%h", user->pw_dir);
+    rf_autofree char *named = rf_replace(home, "%u", user->pw_name), *path = rf_replace(named, "%U", uid);
+    return *path == '/' ? RF_STEAL(path) : rf_format("%s/%s", user->pw_dir, path);
+}
+
+static void search_account(const struct search *search, const struct passwd *user)
+{
+    for (void *at = json_object_iter(search->patterns); at; at = json_object_iter_next(search->patterns, at)) {
+        rf_autofree char *path = expand(json_object_iter_key(at), user);
+        if (strpbrk(path, "*?[%~"))
+            doubt(search, json_object_iter_key(at), "in AuthorizedKeysFile is not searched");
+        read_keys(search, path, user->pw_name);
+    }
+}
+
+/* Returns the names of the locked accounts, without the system's own. */
+static json_t *search_accounts(struct search *search)
+{
+    rf_autofree char *path = rf_node_path(search->model, "/etc/passwd"),
+                     *ours = rf_node_path(search->model, RF_SSHD_CONFIG);
+    rf_autojson json_t *locked = rf_admins_locked(search->model);
+    rf_autofile FILE *file = fopen(path, "re");
+    json_t *former = json_array();
+    read_config(search, "sshd_config", 0);
+    if (!file || !rf_exists(ours))
+        doubt(search, file ? RF_SSHD_CONFIG : path, "is missing");
+    for (const struct passwd *user; file && (user = fgetpwent(file));) {
+        if (!json_object_get(locked, user->pw_name) &&
+            (user->pw_uid || search->root_permitted || !search->root_refused))
+            search_account(search, user);
+        else if (user->pw_uid >= 1000)
+            json_array_append_new(former, text_json(user->pw_name));
+    }
+    return former;
+}
+
+/* A session outlives the lock of its account, and may have a root shell. */
+static void search_sessions(const struct search *search)
+{
+    rf_autojson json_t *sessions = rf_actor_sessions(), *locked = rf_admins_locked(search->model);
+    for (size_t i = 0; i < json_array_size(sessions); i++) {
+        const json_t *session = json_array_get(sessions, i);
+        const char *name = rf_json_string(session, "admin"), *key = rf_json_string(session, "key");
+        rf_autofree char *where =
+            rf_format("an open session (end it with 'sudo systemctl stop %s')", rf_json_string(session, "unit"));
+        rf_autofree char *why = rf_format("has %s", where);
+        add_fingerprint(search->keys, key, name, where);
+        if (!key && json_object_get(locked, name))
+            doubt(search, name, why);
+    }
+}
+
+static void read_guest_record(const struct search *search, const struct rf_node_guest *guest, const char *file)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, file), *where = rf_format("guest %s", guest->asked->name);
+    rf_autojson json_t *record = rf_json_load(path, FILE_MAX, NULL);
+    const json_t *admins = json_object_get(record, "admins");
+    if (strcmp(file, RF_FORMER_ADMINS_FILE) == 0)
+        rf_append(&where, " (remove former admins' keys there, then delete %s)", path);
+    for (size_t i = 0; i < json_array_size(admins); i++) {
+        const json_t *admin = json_array_get(admins, i), *keys = json_object_get(admin, "ssh_keys");
+        for (size_t k = 0; k < json_array_size(keys); k++)
+            add_key(search->keys, json_string_value(json_array_get(keys, k)), rf_json_string(admin, "name"), where);
+    }
+}
+
+static void search_guest(const struct search *search, const struct rf_node_guest *guest)
+{
+    if (!guest->recipe || !rf_guest_is_local(guest))
+        return;
+    if (!json_array_size(guest->recipe->configure)) {
+        read_guest_record(search, guest, RF_UNTOLD_FILE);
+        read_guest_record(search, guest, RF_FORMER_ADMINS_FILE);
+        return;
+    }
+    rf_autofree char *path = rf_guest_state_path(guest, RF_CONFIGURED_FILE),
+                     *known = rf_configure_recorded(path, "digest");
+    rf_autofree char *subject = rf_format("guest %s", guest->asked->name);
+    char digest[RF_SHA256_HEX];
+    rf_configure_digest(guest, digest);
+    if (rf_guest_settled(guest) && strcmp(known ?: "", digest) != 0)
+        doubt(search, subject, "has not been reconfigured with the current profile");
+}
+
+json_t *rf_trusted_keys(const rf_node_model *model)
+{
+    rf_autojson json_t *patterns = json_pack("{s:b,s:b}", RF_SSH_KEYS_DIR "/%u", true, ".ssh/authorized_keys", true);
+    struct search search = {model, rf_profile_keys(model->profile), json_array(), .patterns = patterns};
+    json_t *locked = search_accounts(&search);
+    read_keys(&search, RF_STATE_CLUSTER "/authorized_keys", "root");
+    search_sessions(&search);
+    for (size_t i = 0; i < model->guests_count; i++)
+        search_guest(&search, &model->guests[i]);
+    if (json_array_size(search.keys) == KEYS_MAX)
+        doubt(&search, "the node", "has too many keys to list");
+    return json_pack("{s:o,s:o,s:o}", "keys", search.keys, "unknown", search.unknown, "locked", locked);
+}

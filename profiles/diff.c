@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "profiles/diff.h"
+
+#include "base/core/memory.h"
+#include "base/core/printable.h"
+#include "base/http/fetch.h"
+#include "profiles/schema/sshkey.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+/* Only the guests' settings are free text. */
+static bool may_be_secret(const char *key, const char *value)
+{
+    static const char *const words[] = {"pass", "secret",  "token",   "key",      "credential",
+                                        "env",  "command", "compose", "user_data"};
+    const char *setting = strstr(key, ".settings.");
+    if (!setting || fnmatch("@(true|false|[0-9]|[0-9][0-9]|[0-9][0-9][0-9])", value, FNM_EXTMATCH) == 0)
+        return false;
+    for (size_t i = 0; i < RF_COUNT(words); i++)
+        if (strcasestr(setting, words[i]) || strcasestr(value, words[i]))
+            return true;
+    return false;
+}
+
+/* Any part of a URL but its host may be a token. A repository's credentials are stored elsewhere. */
+static char *masked(const char *key, const char *value)
+{
+    const bool repository = fnmatch("backup.*repository", key, 0) == 0 && !strpbrk(value, "@?");
+    char *fingerprint = rf_ssh_key_fingerprint(value);
+    if (fingerprint)
+        return fingerprint;
+    if (strchr(value, '\n'))
+        return rf_format("(text of %zu bytes)", strlen(value));
+    if (may_be_secret(key, value))
+        return rf_strdup("(hidden)");
+    return strstr(value, "://") && !repository ? rf_url_receiver(value) : rf_format("%.200s", value);
+}
+
+static json_t *shown(const char *key, const json_t *leaf)
+{
+    rf_autofree char *text = leaf ? rf_printable(masked(key, rf_json_string(leaf, "value"))) : NULL;
+    return json_pack("s?", text);
+}
+
+static void add_leaf(json_t *leaves, const char *id, const char *key, const char *value)
+{
+    json_object_set_new(leaves, id, json_pack("{s:s,s:s}", "key", key, "value", value));
+}
+
+/* A list's entries are matched by name or value, so that removing one does not change all later ones. */
+static void flatten(const rf_node *node, const char *path, json_t *leaves)
+{
+    if (!node->count && !rf_node_empty(node))
+        add_leaf(leaves, path, path, node->kind == RF_NODE_TEXT ? node->text : "(empty)");
+    for (size_t i = 0; i < node->count; i++) {
+        const rf_node *child = &node->children[i], *name = rf_node_child(child, "name") ?: rf_node_child(child, "id");
+        const bool item = !child->key && child->kind == RF_NODE_TEXT;
+        rf_autofree char *below = child->key           ? rf_format("%s%s%.100s", path, *path ? "." : "", child->key)
+                                  : item               ? rf_format("%s[]", path)
+                                  : name && name->text ? rf_format("%s[%.100s]", path, name->text)
+                                                       : rf_format("%s[%zu]", path, i);
+        rf_autofree char *id = rf_format("%s%s", rf_printable(below), item ? child->text : "");
+        if (item)
+            add_leaf(leaves, id, below, child->text);
+        else
+            flatten(child, below, leaves);
+    }
+}
+
+json_t *rf_profile_diff(const rf_node *before, const rf_node *after)
+{
+    rf_autojson json_t *old = json_object(), *now = json_object();
+    flatten(before, "", old);
+    flatten(after, "", now);
+    rf_autojson json_t *all = json_copy(old);
+    json_t *changes = json_array();
+    json_object_update(all, now);
+    for (void *at = json_object_iter(all); at; at = json_object_iter_next(all, at)) {
+        const char *id = json_object_iter_key(at), *key = rf_json_string(json_object_iter_value(at), "key");
+        const json_t *was = json_object_get(old, id), *is = json_object_get(now, id);
+        if (!json_equal(was, is))
+            json_array_append_new(
+                changes, json_pack("{s:s,s:o,s:o}", "key", key, "old", shown(key, was), "new", shown(key, is)));
+    }
+    return changes;
+}
+
+char *rf_profile_change_text(const json_t *change)
+{
+    const char *old = rf_json_string(change, "old"), *now = rf_json_string(change, "new");
+    return rf_format("%s: %s -> %s%s", rf_json_string(change, "key"), old ?: "(not set)", now ?: "(not set)",
+                     old && now && strcmp(old, now) == 0 ? " (a hidden part differs)" : "");
+}

@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `fleet` makes of the workstation's files. tests/lab/test_fleet*.py have real SSH and real nodes."""
+
+import json
+import os
+
+import pytest
+from prepared_fleet import PreparedFleet, chain
+from test_commands import PROGRAM, run
+
+TOKEN = ("sk-ssh-ed25519@openssh.com AAAAGnNrLXNzaC1lZDI1NTE5QG9wZW5zc2guY29tAAAAIAc3nez8VEJoVG51gCED9iBplwWdMeUphB/h67"
+         "psrOsPAAAABHNzaDo=")
+
+
+@pytest.fixture
+def fleet(tmp_path):
+    return PreparedFleet(tmp_path, str(PROGRAM))
+
+
+def test_every_profile_is_read_or_named(fleet):
+    for node, file in (("a", "a.yaml"), ("b", "north/bakery/n1.yml"), ("c", "c.json"), ("d", "D.YAML"),
+                       ("e", "e.yaml.txt"), ("f", ".archive/f.yaml"), ("a", "copies/a.yaml")):
+        fleet.add(node, file)
+    fleet.write("north/typo.yaml", "richtfest: 1\nnode: [")
+    fleet.write("north/playbook.yaml", "- hosts: all\n")
+    (fleet.directory / "north/loop").symlink_to("..")
+    assert list(fleet.rows("status", status=3)) == ["north/typo.yaml", "a", "b", "c", "d"]
+    warnings = fleet.run("status", status=3).stderr
+    assert "e.yaml.txt: warning: left out" in warnings and "copies/a.yaml: warning: left out" in warnings
+    assert list(fleet.rows("status", "--only=north/bakery", "--only=c")) == ["b", "c"]
+    assert list(fleet.rows("status", "--except=north", "--except=D")) == ["a", "c"]
+    assert list(fleet.rows("status", "--only=!(b|typo)")) == ["a", "c", "d"]
+    assert "matches 'x'" in fleet.run("status", "--except=x", status=64).stderr
+
+
+def test_customers_that_share_what_they_must_not(fleet):
+    heartbeat = {"heartbeat": "https://ping.example/SECRET"}
+    files = [fleet.add("a", backup={"repository": "s3:s3.example/b"}, monitoring=heartbeat),
+             fleet.add("b", backup={"repository": "s3:https://s3.example/b/"}), fleet.add("c", monitoring=heartbeat),
+             fleet.add("d", backup={"repository": "/mnt/b"}), fleet.add("e", backup={"repository": "/mnt/b"}),
+             fleet.add("e", "florist.yaml")]
+    for text in (run("check", *files).stderr, fleet.run("status", status=3).stderr):
+        keys = [line.split(": ")[2] for line in text.splitlines() if "same value" in line]
+        assert keys == ["backup.repository", "monitoring.heartbeat", "node.id"] and "SECRET" not in text
+    assert "florist" not in fleet.run("status", "--html", "--only=e.yaml", status=3).stdout
+    assert fleet.rows("status", "--only=florist", status=3)["e"]["state"] == "failed"
+
+
+def test_one_customer_does_not_stop_the_backups_of_the_others(fleet):
+    fleet.add("a")
+    for node, code in (("b", 3), ("c", 0)):
+        fleet.add(node, status={"digests": {"backup.repository": ""}})
+        fleet.answer(node, "backup", code=code)
+    for _ in range(2):
+        assert [row["result"] for row in fleet.rows("backup", "--yes", status=3).values()] == ["skipped", "failed",
+                                                                                               "done"]
+    assert not list(fleet.directory.glob(".fleet/*.before"))
+
+
+@pytest.mark.parametrize(("code", "unfinished"), [(2, False), (3, True)])
+def test_a_refusal_leaves_no_unfinished_node(fleet, code, unfinished):
+    fleet.add("a")
+    fleet.answer("a", "update", code=code)
+    fleet.run("update", "--yes", status=3)
+    assert (fleet.directory / ".fleet/a.before").exists() == unfinished
+
+
+def test_the_plan_shows_values_but_no_tokens(fleet):
+    def profile(daily, secret):
+        guest = {"name": "web", "recipe": "debian", "settings": {"api_token": secret}}
+        return fleet.add("a", backup={"repository": "/mnt/b", "keep": {"daily": daily}}, guests=[guest],
+                         report={"url": f"https://hook.example/{secret}"})
+
+    stored = json.loads(profile(14, "SECRET1").read_text())
+    fleet.answer("a", "pull", [json.dumps(stored)])
+    fleet.answer("a", "plan", ["Nothing to do."])
+    profile(1, "SECRET2")
+    text = fleet.run("plan").stdout
+    assert "backup.keep.daily: 14 -> 1\n" in text and "would change: a" in text and "SECRET" not in text
+    assert text.count("a hidden part differs") == 2
+
+
+def test_a_hanging_node_is_named_and_given_up(fleet):
+    fleet.add("a")
+    os.mkfifo(fleet.home / "a.example.audit")
+    done = fleet.run("audit", "--timeout=3", "--read-timeout=4", status=3)
+    assert "a: waiting" in done.stderr and "within 4 s" in done.stdout
+
+
+def test_rotation_is_told_from_rewriting(fleet):
+    def audit(lines, status=0):
+        fleet.answer("a", "audit", lines)
+        return fleet.rows("audit", status=status)["a"]
+
+    fleet.add("a")
+    lines = chain(40_000)
+    assert [entry["number"] for entry in audit(chain(30))["entries"]] == list(range(11, 31))
+    assert "no longer has entry 30" in audit(chain(40, admin="carla"), 3)["message"]
+    assert "31 to 100 are unseen" in audit(lines[100:])["warning"]
+    assert "before number 201" in audit(lines[200:], 3)["message"]
+    assert "warning" not in audit(lines[20_000:])
+
+
+@pytest.mark.parametrize("text", [
+    "node:\n  admins:\n<    - name: bernd # gone\n      ssh_keys:\n        - B\n>    # stays\n    - ANNA\n",
+    "node:\r\n  admins:\r\n  - ANNA\r\n<  -\r\n    ssh_keys: [B]\r\n    name: 'bernd'>",
+    "node: {admins: [<BERND, >ANNA]} # Jürgen's\n", "node: {admins: [ANNA<, BERND>], timezone: UTC}\n"])
+def test_deleting_an_admin_keeps_the_rest_of_the_file(fleet, text):
+    text = text.replace("ANNA", "{name: anna, ssh_keys: [A]}").replace("BERND", "{name: bernd, ssh_keys: [B]}")
+    text = "storage: {level: raid1}\n" + text.translate({ord("A"): fleet.anna + "ü", ord("B"): fleet.bernd})
+    shared = fleet.write("base.yaml", text.replace("<", "").replace(">", ""))
+    own = fleet.write("b.yaml", "richtfest: 1\ninclude: base.yaml\n"
+                      f"node: {{id: b, hostname: b.example, admins: [{{name: bernd, ssh_keys: [{fleet.bernd}]}}]}}\n")
+    fleet.run("remove-admin", "bernt", "--yes", status=1)
+    fleet.run("remove-admin", "bernd", status=2)
+    assert "bernd" in shared.read_text()
+    assert "cannot tell" in fleet.rows("remove-admin", "bernd", "--yes", status=3)["b"]["message"]
+    assert shared.read_bytes().decode() == text[:text.index("<")] + text[text.index(">") + 1:]
+    assert "bernd" not in own.read_text() and run("check", own).returncode == 0
+
+
+def test_a_hardware_token_can_be_the_only_login_key(fleet):
+    for more, status in (("", 1), (f", recipient_keys: [{fleet.anna}]", 0)):
+        fleet.write("base.yaml", f"node: {{admins: [{{name: anna, ssh_keys: [{TOKEN}]{more}}}]}}\n"
+                                 "storage: {level: raid1}\n")
+        done = run("check", fleet.add("a"))
+        assert done.returncode == status and ("recipient_keys" in done.stderr) == bool(status)
+
+
+def test_the_customers_report(fleet):
+    fleet.add("a")
+    fleet.answer("a", "events", [json.dumps([{"time": "2990-01-02", "step": f"s/{number}", "state": "failed",
+                                              "message": "useradd: raw"} for number in range(507)])])
+    page = fleet.run("status", "--html", "--month=2990-01", "--language=de", "--customer=Brot & Co").stdout
+    assert "Kunde: Brot &amp; Co" in page and "noch nicht begonnen" in page and "<td>7</td>" in page
+    assert "useradd" not in page
