@@ -36,6 +36,17 @@ static bool by_node(void)
     return fnmatch("richtfest-*.service", unit, 0) == 0 && !getenv("SUDO_USER");
 }
 
+static bool takes_secret(const struct rf_subcommand *command)
+{
+    return fnmatch("@(* login|cluster join)", command->name, FNM_EXTMATCH) == 0;
+}
+
+/* Pasted in place of its file's name. */
+static bool is_secret(const char *word)
+{
+    return strstr(word, "RICHTFEST-TICKET-") || strstr(word, "AGE-SECRET-KEY-") || strchr(word, '\n');
+}
+
 static const char *url_in(const char *word)
 {
     const char *start = strstr(word, "://");
@@ -49,6 +60,10 @@ static char *command_line(const struct rf_subcommand *command, int argc, char **
 {
     char *line = rf_format("richtfest %s", command->name);
     for (int i = 1; i < argc; i++) {
+        if (is_secret(argv[i])) {
+            rf_append(&line, " (hidden)");
+            continue;
+        }
         const char *scheme = url_in(argv[i]);
         rf_autofree char *url = scheme ? rf_url_receiver(scheme) : NULL;
         rf_append(&line, " %.*s%s", scheme ? (int)(scheme - argv[i]) : 300, argv[i], url ?: "");
@@ -61,9 +76,9 @@ int rf_run_audited(const struct rf_subcommand *command, int argc, char **argv)
     if (command->hidden || only_reads(command, argc, argv) || geteuid() != 0 || !rf_exists(RF_STATE_PROFILE) ||
         by_node())
         return command->run(command, argc, argv);
-    /* A refused argument may be a password, and so may that of a login until the command has accepted it. */
+    /* A refused argument may be a password, and so may that of a login or join until the command has accepted it. */
     rf_autofree char *name = command_line(command, 0, argv), *line = command_line(command, argc, argv);
-    const bool plain = fnmatch("* login", command->name, 0) != 0 && rf_command_check(command, argc, argv, NULL) == 0;
+    const bool plain = !takes_secret(command) && rf_command_check(command, argc, argv, NULL) == 0;
     rf_autojson json_t *actor = rf_actor();
     rf_audit_record(actor, "command", plain ? line : name);
     const int code = command->run(command, argc, argv);

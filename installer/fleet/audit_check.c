@@ -51,20 +51,23 @@ static bool rotated_past(const struct rf_audit_check *check)
     return start->number > recorded(check, "number") && check->first_time > recorded(check, "time") - CLOCK_SECONDS;
 }
 
+/* Names everything, because one acknowledgement accepts everything. */
 static char *finding(const struct rf_audit_check *check)
 {
     const struct rf_audit_chain *chain = &check->chain;
-    const json_int_t gap =
-        rf_audit_chain_gap(chain, check->record ? json_object_get(check->record, "gaps") : chain->acknowledged);
     const json_int_t removed = recorded(check, "bytes") - (json_int_t)check->found;
-    const bool cut = check->found && removed > 0 && removed <= RF_AUDIT_ROTATE_BYTES; /* a rotation removes more */
-    if (gap || cut)
-        return rf_format("entries of its audit log before number %lld are missing or altered",
-                         gap ?: chain->start.number);
+    rf_autofree char *gaps =
+        rf_audit_chain_gaps(chain, check->record ? json_object_get(check->record, "gaps") : chain->acknowledged);
+    rf_autofree char *text =
+        gaps ? rf_format("; entries of its audit log before number %s are missing or altered", gaps) : NULL;
+    if (check->found && removed > 0 && removed <= RF_AUDIT_ROTATE_BYTES &&
+        chain->start.number > recorded(check, "start"))
+        rf_append(&text, "; its audit log lacks the entries before number %lld, too few for a rotation",
+                  chain->start.number);
     if (!check->found && recorded(check, "number") && !rotated_past(check))
-        return rf_format("its audit log no longer has entry %lld, which this workstation has seen",
-                         recorded(check, "number"));
-    return NULL;
+        rf_append(&text, "; its audit log no longer has entry %lld, which this workstation has seen",
+                  recorded(check, "number"));
+    return text ? rf_strdup(text + strlen("; ")) : NULL;
 }
 
 char *rf_audit_check_finish(struct rf_audit_check *check, const struct rf_fleet *fleet, struct rf_fleet_task *task,
@@ -73,9 +76,9 @@ char *rf_audit_check_finish(struct rf_audit_check *check, const struct rf_fleet 
     rf_audit_chain_end(&check->chain);
     rf_autofree char *found = finding(check), *path = rf_fleet_state_path(fleet, task->node->id, RECORD);
     rf_autojson json_t *record =
-        json_pack("{s:s,s:I,s:I,s:I,s:O}", "hash", check->last.previous, "number",
-                  check->last.number ? check->last.number - 1 : 0, "bytes", (json_int_t)check->last_bytes, "time",
-                  (json_int_t)time(NULL), "gaps", check->chain.gaps);
+        json_pack("{s:I,s:s,s:I,s:I,s:I,s:O}", "start", check->chain.start.number, "hash", check->last.previous,
+                  "number", check->last.number ? check->last.number - 1 : 0, "bytes", (json_int_t)check->last_bytes,
+                  "time", (json_int_t)time(NULL), "gaps", check->chain.gaps);
     if (found && !acknowledge)
         rf_fleet_task_fail(task,
                            "%s; compare it with the backup or report.url's copy, then run 'richtfest fleet audit %s "

@@ -68,12 +68,11 @@ json_t *rf_audit_status(const rf_profile *profile)
     rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, NULL);
     rf_autochain struct rf_audit_chain chain = {0};
     rf_audit_chain_read(&chain, lines ?: "");
-    const json_int_t gap = rf_audit_chain_gap(&chain, chain.acknowledged);
+    rf_autofree char *gap = rf_audit_chain_gaps(&chain, chain.acknowledged);
     rf_autofree char *overdue = lines && profile->report.url ? rf_audit_undelivered(lines) : NULL;
-    rf_autofree char *message =
-        rf_format("entries of the audit log before number %lld are missing or altered; find the "
-                  "cause, then run 'sudo richtfest audit --acknowledge'",
-                  gap);
+    rf_autofree char *message = rf_format("entries of the audit log before number %s are missing or altered; find the "
+                                          "cause, then run 'sudo richtfest audit --acknowledge'",
+                                          gap ?: "");
     return json_pack("{s:[o*,o*]}", "problems",
                      gap ? json_pack("{s:s,s:s,s:b}", "key", "audit/gap", "message", message, "fails", true) : NULL,
                      overdue ? json_pack("{s:s,s:s,s:b}", "key", "audit/delivery", "message", overdue, "fails", false)

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { ID_DIGITS = 24, GAPS_MAX = 50000 /* more than a full log has entries */ };
+enum { ID_DIGITS = 24, GAPS_SHOWN = 20, GAPS_MAX = 50000 /* more than a full log has entries */ };
 
 const struct rf_audit_link rf_audit_first = {"0", 1};
 
@@ -106,16 +106,17 @@ void rf_audit_chain_read(struct rf_audit_chain *chain, const char *lines)
     rf_audit_chain_end(chain);
 }
 
-json_int_t rf_audit_chain_gap(const struct rf_audit_chain *chain, const json_t *known)
+char *rf_audit_chain_gaps(const struct rf_audit_chain *chain, const json_t *known)
 {
     const bool uncounted = json_object_size(chain->gaps) == GAPS_MAX;
-    json_int_t lowest = 0;
-    for (void *at = json_object_iter(chain->gaps); at; at = json_object_iter_next(chain->gaps, at)) {
-        const json_int_t number = json_integer_value(json_object_iter_value(at));
-        if ((uncounted || !json_object_get(known, json_object_iter_key(at))) && (!lowest || number < lowest))
-            lowest = number;
-    }
-    return lowest;
+    char *text = NULL;
+    size_t count = 0;
+    for (void *at = json_object_iter(chain->gaps); at; at = json_object_iter_next(chain->gaps, at))
+        if ((uncounted || !json_object_get(known, json_object_iter_key(at))) && ++count <= GAPS_SHOWN)
+            rf_append(&text, "%s%lld", text ? ", " : "", json_integer_value(json_object_iter_value(at)));
+    if (count > GAPS_SHOWN)
+        rf_append(&text, " and %zu others", count - GAPS_SHOWN);
+    return text;
 }
 
 json_t *rf_audit_chain_entries(const struct rf_audit_chain *chain)

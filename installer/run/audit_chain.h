@@ -41,8 +41,9 @@ void rf_audit_chain_end(struct rf_audit_chain *chain);
 /* Both, for all lines. */
 void rf_audit_chain_read(struct rf_audit_chain *chain, const char *lines);
 
-/* The lowest number after a gap whose id is no key of `known` (optional); 0 if there is none. */
-json_int_t rf_audit_chain_gap(const struct rf_audit_chain *chain, const json_t *known);
+/* The numbers after the gaps whose ids are no keys of `known` (optional), as "4, 22"; NULL if there is none. The
+ * caller frees it. */
+char *rf_audit_chain_gaps(const struct rf_audit_chain *chain, const json_t *known);
 
 /* The last entries, each with its "hash" and, if it does not follow its predecessor, "gap": true. The caller owns the
  * array. */

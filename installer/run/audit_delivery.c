@@ -14,7 +14,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define SENT RF_STATE_DIR "/audit.sent" /* how the first undelivered entry begins */
+#define SENT RF_STATE_DIR "/audit.sent"         /* how the first undelivered entry begins */
+#define RECEIVER RF_STATE_DIR "/audit.receiver" /* a digest of the URL that the earlier ones went to */
 #define FAILURE RF_STATE_DIR "/audit.failure"
 #define OLD_SPOOL RF_STATE_DIR "/report-audit-log.spool" /* the queue of release 0.2.0 */
 
@@ -96,12 +97,24 @@ static int send_new(const struct sender *sender, rf_events *events, rf_error **e
     return count && advance(line, err) < 0 ? -1 : count;
 }
 
+static int restart_for_new_receiver(const char *url, rf_error **err)
+{
+    rf_autofree char *known = rf_read_line(RECEIVER);
+    char digest[RF_SHA256_HEX];
+    rf_sha256(url, strlen(url), digest);
+    if (known && strcmp(known, digest) == 0)
+        return 0;
+    return known && rf_remove_file(SENT, err) < 0 ? -1 : rf_write_file(RECEIVER, digest, strlen(digest), 0600, err);
+}
+
 int rf_audit_deliver(const rf_profile *profile, rf_error **err)
 {
     static const struct rf_sink_ops ops = {"audit", post, release};
     struct sender sender = {{&ops}, profile->report.url, rf_now() + RUN_SECONDS, NULL};
     rf_autoevents rf_events *events = rf_events_new(profile->node.id);
     rf_events_add(events, &sender.sink);
+    if (restart_for_new_receiver(sender.url, err) < 0)
+        return -1;
     send_old_spool(&sender);
     int sent = 1;
     while (sent > 0 && goes_on(&sender)) /* entries may come meanwhile */

@@ -79,10 +79,11 @@ def test_the_chain_continues_after_a_rotation(node):
 
 
 @pytest.mark.parametrize("line", ["mail login SECRET", "user add x --password=SECRET", "user reset x SECRET",
-                                  "directory login SECRET"])
+                                  "directory login SECRET", "cluster join SECRET",
+                                  "guest start RICHTFEST-TICKET-1.SECRET"])
 def test_refused_arguments_are_not_logged(node, line):
     assert node(*line.split()).returncode
-    assert entries(node)[0]["message"].split()[1:] == line.split()[:2] and "SECRET" not in json.dumps(entries(node))
+    assert entries(node)[0]["message"].split()[1:3] == line.split()[:2] and "SECRET" not in json.dumps(entries(node))
 
 
 def store(node, lines):
@@ -120,5 +121,9 @@ def test_a_long_log_is_delivered_once_despite_an_outage(node):
         server.lines = []
         for server.capacity in (0, 250, 4000, 9000):
             assert ("sent later" in node("audit-send").stderr) == (server.capacity < 9000)
+        assert server.lines == ["queued by release 0.2.0", *lines[:-1]]
+        (node.state / "profile.yaml").write_text((node.state / "profile.yaml").read_text().replace("/'}", "/new'}"))
+        server.lines, server.capacity = [], 5
+        node("audit-send")
         server.shutdown()
-    assert server.lines == ["queued by release 0.2.0", *lines[:-1]]
+    assert server.lines == lines[:5]

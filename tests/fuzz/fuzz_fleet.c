@@ -31,6 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     rf_audit_chain_read(&chain, text);
     rf_autojson json_t *entries = rf_audit_chain_entries(&chain);
     rf_autofree char *line = rf_audit_entry_text(json_array_get(entries, 0));
-    REQUIRE(!strpbrk(line, "\n\033") && rf_audit_chain_gap(&chain, NULL) >= 0);
+    rf_autofree char *gaps = rf_audit_chain_gaps(&chain, NULL);
+    REQUIRE(!strpbrk(line, "\n\033") && !gaps == !json_object_size(chain.gaps));
     return 0;
 }

@@ -91,9 +91,9 @@ static int show(const struct rf_subcommand *self, int argc, char **argv)
     rf_autochain struct rf_audit_chain chain = {.limit = (size_t)limit};
     rf_audit_chain_read(&chain, lines);
     print_entries(&chain, options.json);
-    const json_int_t gap = rf_audit_chain_gap(&chain, chain.acknowledged);
+    rf_autofree char *gap = rf_audit_chain_gaps(&chain, chain.acknowledged);
     if (gap)
-        rf_fail(&error, RF_FAILED, "entries before number %lld are missing or altered", gap);
+        rf_fail(&error, RF_FAILED, "entries before number %s are missing or altered", gap);
     return gap ? rf_say_error(error) : RF_OK;
 }
 
