@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/http/fetch.h"
+#include "profiles/schema/schema.h"
 #include "profiles/schema/sshkey.h"
 
 #include <fnmatch.h>
@@ -12,8 +13,8 @@
 /* Only the guests' settings are free text. */
 static bool may_be_secret(const char *key, const char *value)
 {
-    static const char *const words[] = {"pass", "secret",  "token",   "key",      "credential",
-                                        "env",  "command", "compose", "user_data"};
+    static const char *const words[] = {"pass",      "secret", "token", "key",     "credential", "env",
+                                        "variables", "pw",     "auth",  "command", "compose",    "user_data"};
     const char *setting = strstr(key, ".settings.");
     if (!setting || fnmatch("@(true|false|[0-9]|[0-9][0-9]|[0-9][0-9][0-9])", value, FNM_EXTMATCH) == 0)
         return false;
@@ -26,7 +27,8 @@ static bool may_be_secret(const char *key, const char *value)
 /* Any part of a URL but its host may be a token. A repository's credentials are stored elsewhere. */
 static char *masked(const char *key, const char *value)
 {
-    const bool repository = fnmatch("backup.*repository", key, 0) == 0 && !strpbrk(value, "@?");
+    const bool repository =
+        fnmatch("backup.*repository", key, 0) == 0 && !strchr(value, '?') && fnmatch("*://*:*@*", value, 0) != 0;
     char *fingerprint = rf_ssh_key_fingerprint(value);
     if (fingerprint)
         return fingerprint;
@@ -86,9 +88,19 @@ json_t *rf_profile_diff(const rf_node *before, const rf_node *after)
     return changes;
 }
 
+/* Deleting a limit does not lift it. */
+static char *unset_text(const char *key)
+{
+    for (size_t i = 0; i < rf_profile_table.count; i++)
+        if (rf_profile_table.rows[i].fallback && strcmp(rf_profile_table.rows[i].name, key) == 0)
+            return rf_format("%s (default)", rf_profile_table.rows[i].fallback);
+    return rf_strdup("(not set)");
+}
+
 char *rf_profile_change_text(const json_t *change)
 {
     const char *old = rf_json_string(change, "old"), *now = rf_json_string(change, "new");
-    return rf_format("%s: %s -> %s%s", rf_json_string(change, "key"), old ?: "(not set)", now ?: "(not set)",
+    rf_autofree char *unset = unset_text(rf_json_string(change, "key"));
+    return rf_format("%s: %s -> %s%s", rf_json_string(change, "key"), old ?: unset, now ?: unset,
                      old && now && strcmp(old, now) == 0 ? " (a hidden part differs)" : "");
 }

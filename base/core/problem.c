@@ -71,8 +71,11 @@ static char *text_of(const rf_problems *problems, const char *kind)
         order[i] = &problems->items[i];
     qsort(order, problems->count, sizeof(*order), by_position);
     char *text = rf_strdup("");
-    for (size_t i = 0; i < problems->count; i++)
-        append_problem(&text, order[i], kind);
+    for (size_t i = 0, length = 0; i < problems->count; i++) {
+        rf_autofree char *line = NULL;
+        append_problem(&line, order[i], kind);
+        rf_append_at(&text, &length, "%s", line);
+    }
     return text;
 }
 

@@ -4,7 +4,6 @@
 #include "base/core/file.h"
 #include "base/core/printable.h"
 #include "installer/status/trusted_keys.h"
-#include "postinstall/host/admins.h"
 #include "profiles/admin_edit.h"
 #include "profiles/yaml/yaml.h"
 
@@ -15,14 +14,13 @@
 
 enum { RECORD_MAX = 16 << 20 };
 
-/* Only what came from a profile: the admin's ~/.ssh may hold other people's keys. */
-static void collect(json_t *keys, const json_t *listed, const char *name)
+/* Without a name, those of all admins. */
+static void collect(json_t *keys, const json_t *listed, const char *name, const json_t *except)
 {
     for (size_t i = 0; i < json_array_size(listed); i++) {
-        const json_t *entry = json_array_get(listed, i);
-        const char *where = rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN, *key = rf_json_string(entry, "key");
-        if ((strcmp(where, RF_KEY_OF_ADMIN) == 0 || strstr(where, RF_SSH_KEYS_DIR)) &&
-            strcmp(rf_json_string(entry, "name") ?: "", name) == 0)
+        const char *owner = rf_json_string(json_array_get(listed, i), "name"),
+                   *key = rf_json_string(json_array_get(listed, i), "key");
+        if (owner && (!name || strcmp(owner, name) == 0) && !json_object_get(except, key))
             json_object_set(keys, key, json_true());
     }
 }
@@ -31,7 +29,7 @@ static json_t *in_profiles(const struct rf_fleet *fleet, const char *name)
 {
     json_t *keys = json_object();
     for (size_t i = 0; i < fleet->count; i++)
-        collect(keys, fleet->nodes[i].keys, name);
+        collect(keys, fleet->nodes[i].keys, name, NULL);
     return keys;
 }
 
@@ -45,10 +43,11 @@ json_t *rf_fleet_admin_keys(const struct rf_fleet *fleet, const char *name)
 {
     rf_autofree char *path = rf_fleet_state_path(fleet, name, RECORD);
     json_t *keys = in_profiles(fleet, name);
+    rf_autojson json_t *assigned = in_profiles(fleet, NULL); /* the admin's ~/.ssh may hold a colleague's key */
     json_object_update_new(keys, rf_json_load(path, RECORD_MAX, NULL));
     for (size_t i = 0; i < fleet->count; i++) {
-        collect(keys, json_object_get(fleet->nodes[i].row, "admins"), name);
-        collect(keys, json_object_get(fleet->nodes[i].trusted, "keys"), name);
+        collect(keys, json_object_get(fleet->nodes[i].row, "admins"), name, NULL);
+        collect(keys, json_object_get(fleet->nodes[i].trusted, "keys"), name, assigned);
     }
     return keys;
 }
@@ -97,6 +96,9 @@ int rf_fleet_admin_delete(struct rf_fleet *fleet, const char *name, const json_t
         for (size_t k = 0; profile && k < profile->included.count; k++)
             add_file(files, profile->included.files[k]);
     }
+    json_t *others = fleet->left_out ? NULL : fleet->other_files; /* the next customer may include one */
+    for (void *at = json_object_iter(others); at; at = json_object_iter_next(others, at))
+        add_file(files, json_object_iter_key(at));
     for (void *at = json_object_iter(files); at; at = json_object_iter_next(files, at))
         edit(json_object_iter_key(at), name);
     for (struct rf_fleet_node *node = fleet->nodes; node < fleet->nodes + fleet->count; node++) {

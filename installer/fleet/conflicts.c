@@ -3,6 +3,8 @@
 
 #include "base/core/memory.h"
 
+#include <ctype.h>
+#include <fnmatch.h>
 #include <string.h>
 
 struct setting {
@@ -11,6 +13,15 @@ struct setting {
     const char *harm;  /* also tells the kinds of values apart */
 };
 
+/* A copied cluster.id alone does not make two nodes one customer's. */
+static bool may_share(const json_t *first, const rf_profile *profile, const struct setting *setting)
+{
+    const char *node = rf_json_string(first, "node");
+    return strcmp(rf_json_string(first, "owner"), setting->owner) == 0 &&
+           (!profile->cluster.nodes_count || strcmp(node, profile->node.id) == 0 ||
+            rf_profile_cluster_node(profile, node));
+}
+
 static void compare(const struct rf_conflicts *conflicts, const rf_profile *profile, const struct setting *setting,
                     rf_problems *warnings)
 {
@@ -18,9 +29,10 @@ static void compare(const struct rf_conflicts *conflicts, const rf_profile *prof
     const json_t *first = json_object_get(conflicts->seen, id);
     if (!first) {
         json_object_set_new(conflicts->seen, id,
-                            json_pack("{s:o,s:o,s:s}", "owner", json_string_nocheck(setting->owner), "file",
-                                      json_string_nocheck(profile->file), "key", setting->key));
-    } else if (strcmp(rf_json_string(first, "owner"), setting->owner) != 0) {
+                            json_pack("{s:s,s:o,s:o,s:s}", "node", profile->node.id, "owner",
+                                      json_string_nocheck(setting->owner), "file", json_string_nocheck(profile->file),
+                                      "key", setting->key));
+    } else if (!may_share(first, profile, setting)) {
         rf_problem_at(warnings, profile->file, 0, 0, setting->key, "%s has the same value, so %s",
                       rf_json_string(first, "file"), setting->harm);
         json_object_set_new_nocheck(conflicts->files, profile->file, json_string(setting->key));
@@ -28,15 +40,35 @@ static void compare(const struct rf_conflicts *conflicts, const rf_profile *prof
     }
 }
 
+/* "sftp://u@h:22/dir" is "sftp:u@h:dir", and "sftp://u@h//dir" is "sftp:u@h:/dir". Returns the path. */
+static char *split_authority(char *text, bool by_colon)
+{
+    char *end = text + strcspn(text, by_colon ? ":[" : "/");
+    if (*end == '[')
+        end = strchrnul(strchrnul(end, ']'), ':');
+    if (*end)
+        *end++ = '\0';
+    char *port = strrchr(text, ':');
+    if (port && fnmatch(":@(22|80|443)", port, FNM_EXTMATCH) == 0)
+        *port = '\0';
+    for (; *text; text++)
+        *text = (char)tolower((unsigned char)*text);
+    return end;
+}
+
 /* One spelling for each repository; NULL for a path on the node itself. */
 static char *repository_id(const char *repository)
 {
-    if (!repository || *repository == '/')
+    if (!repository || *repository == '/' || !strchr(repository, ':'))
         return NULL;
-    rf_autofree char *secure = rf_replace(repository, "https://", ""), *bare = rf_replace(secure, "http://", "");
-    char *id = rf_replace(bare, ":443/", "/");
-    for (size_t length = strlen(id); length && id[length - 1] == '/';)
-        id[--length] = '\0';
+    rf_autofree char *copy = rf_strdup(repository);
+    const bool sftp = strncmp(copy, "sftp:", strlen("sftp:")) == 0;
+    char *url = strstr(copy, "://"), *authority = url ? url + strlen("://") : strchr(copy, ':') + 1;
+    char *path = split_authority(authority, sftp && !url);
+    char *id = rf_format("%.*s %s %s", (int)strcspn(copy, ":"), copy, authority, sftp && *path == '/' ? "/" : "");
+    for (const char *part; (part = strsep(&path, "/"));)
+        if (*part && strcmp(part, ".") != 0)
+            rf_append(&id, "%s/", part);
     return id;
 }
 

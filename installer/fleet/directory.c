@@ -13,6 +13,8 @@
 #include <fts.h>
 #include <string.h>
 
+enum { KNOWN_HOSTS_MAX = 16 << 20 };
+
 struct loader {
     struct rf_fleet *fleet;
     struct rf_conflicts conflicts;
@@ -27,24 +29,17 @@ static void loader_clear(struct loader *self)
     json_decref(self->primary);
 }
 
-static struct rf_fleet_node *add(struct rf_fleet *fleet, const char *id, const char *file)
-{
-    struct rf_fleet_node *node = rf_array_add(&fleet->nodes, &fleet->count, sizeof(*node));
-    *node = (struct rf_fleet_node){.id = rf_printable(rf_strdup(id)), .file = rf_strdup(file)};
-    return node;
-}
-
 static void add_problem(struct rf_fleet *fleet, const char *path, const char *text)
 {
-    add(fleet, path + strlen(fleet->directory) + 1, path)->problem = rf_format("%.*s", (int)strcspn(text, "\n"), text);
+    rf_fleet_add(fleet, path + strlen(fleet->directory) + 1, path)->problem =
+        rf_format("%.*s", (int)strcspn(text, "\n"), text);
 }
 
 static void add_known(struct rf_fleet *fleet, const rf_profile *profile, const char *id, const char *host)
 {
-    struct rf_fleet_node *node = add(fleet, id, profile->file);
+    struct rf_fleet_node *node = rf_fleet_add(fleet, id, profile->file);
     node->host = rf_strdup(host);
     node->cluster = rf_strdup(profile->cluster.id);
-    node->members = profile->cluster.nodes_count;
     node->own = id == profile->node.id;
     node->digests = rf_drift_digests(profile);
     node->keys = rf_profile_keys(profile);
@@ -82,6 +77,8 @@ static void add_file(struct loader *self, const char *path, bool primary)
         rf_autofree char *text = rf_error_text(error) ?: rf_problems_text(&problems);
         if (primary ? !rf_profile_is_shared_file(path) : resembles_profile(path))
             add_problem(self->fleet, path, text);
+        else
+            json_object_set_nocheck(self->fleet->other_files, path, json_true());
         return;
     }
     if (primary) {
@@ -107,6 +104,33 @@ static int primary_first(const FTSENT **left, const FTSENT **right)
     return (is_primary(*right) - is_primary(*left)) ?: strcmp((*left)->fts_name, (*right)->fts_name);
 }
 
+static void leave_out(struct loader *self, const char *id, const char *path, const char *why)
+{
+    rf_problem_at(&self->warnings, path, 0, 0, id, "%s", why);
+    if (!self->fleet->thorough)
+        return;
+    struct rf_fleet_node *node = rf_fleet_add(self->fleet, id ?: path + strlen(self->fleet->directory) + 1, path);
+    node->problem = rf_strdup(why);
+    node->unlisted = true;
+}
+
+/* A profile may have been emptied, moved or deleted by mistake. */
+static void check_known_hosts(struct loader *self)
+{
+    rf_autofree char *path = rf_format("%s/known_hosts", self->fleet->directory), *text = NULL;
+    rf_autojson json_t *ids = json_object();
+    for (size_t i = 0; i < self->fleet->count; i++)
+        json_object_set(ids, self->fleet->nodes[i].id, json_true());
+    rf_read_file(path, KNOWN_HOSTS_MAX, &text, NULL, NULL);
+    for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
+        const char *id = strsep(&line, " \t");
+        if (*id && !id[strspn(id, "abcdefghijklmnopqrstuvwxyz0123456789-")] && !json_object_get(ids, id))
+            leave_out(self, id, path,
+                      "no valid profile has this node; if it is retired, delete its line in known_hosts");
+        json_object_set(ids, id, json_true());
+    }
+}
+
 static void take(struct loader *self, const FTSENT *entry)
 {
     const char *path = entry->fts_path;
@@ -114,12 +138,11 @@ static void take(struct loader *self, const FTSENT *entry)
     if (kind == FTS_DNR || kind == FTS_ERR || kind == FTS_NS || (kind == FTS_SLNONE && has_extension(path)))
         add_problem(self->fleet, path, strerror(entry->fts_errno ?: ENOENT));
     else if (kind == FTS_SLNONE)
-        rf_problem_at(&self->warnings, path, 0, 0, NULL, "left out, because the link's target is missing");
+        leave_out(self, NULL, path, "left out, because the link's target is missing");
     else if (kind == FTS_F && has_extension(path))
         add_file(self, path, is_primary(entry));
-    else if (kind == FTS_F && fnmatch("*@(.pulled|~)", path, FNM_EXTMATCH) != 0 && resembles_profile(path))
-        rf_problem_at(&self->warnings, path, 0, 0, NULL,
-                      "left out, because its name ends in none of .yaml, .yml and .json");
+    else if (kind == FTS_F && fnmatch("*@(.pulled|.orig|.bak|~)", path, FNM_EXTMATCH) != 0 && resembles_profile(path))
+        leave_out(self, NULL, path, "left out, because its name ends in none of .yaml, .yml and .json");
 }
 
 static int walk(struct loader *self, rf_error **err)
@@ -170,8 +193,10 @@ static void merge_duplicates(struct rf_fleet *fleet)
 int rf_fleet_load(struct rf_fleet *fleet, rf_error **err)
 {
     RF_CLEANUP(loader_clear) struct loader self = {fleet, .primary = json_object()};
+    fleet->other_files = json_object();
     if (walk(&self, err) < 0)
         return -1;
+    check_known_hosts(&self);
     rf_autofree char *warnings = rf_warnings_text(&self.warnings);
     fputs(rf_printable_lines(warnings), stderr);
     if (!fleet->count)

@@ -4,6 +4,7 @@
 #include "base/core/printable.h"
 #include "installer/fleet/status.h"
 #include "installer/status/trusted_keys.h"
+#include "postinstall/host/admins.h"
 
 #include <string.h>
 
@@ -53,9 +54,21 @@ json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, 
     return reasons;
 }
 
-bool rf_fleet_has_locked(const struct rf_fleet_node *node, const char *name)
+const json_t *rf_fleet_former_admin(const struct rf_fleet_node *node, const char *name)
 {
-    return contains(json_object_get(node->trusted, "locked"), name);
+    return json_object_get(json_object_get(node->trusted, "former"), name);
+}
+
+bool rf_fleet_removal_pending(const struct rf_fleet_node *node, const char *name)
+{
+    const json_t *listed = json_object_get(node->trusted, "keys"), *unknown = json_object_get(node->trusted, "unknown");
+    rf_autofree char *file = rf_format(RF_SSH_KEYS_DIR "/%s", name);
+    bool pending = false;
+    for (size_t i = 0; i < json_array_size(listed); i++)
+        pending |= strcmp(rf_json_string(json_array_get(listed, i), "where") ?: "", file) == 0;
+    for (size_t i = 0; i < json_array_size(unknown); i++)
+        pending |= strncmp(json_string_value(json_array_get(unknown, i)) ?: "", "guest ", strlen("guest ")) == 0;
+    return pending;
 }
 
 bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *fingerprint)

@@ -3,10 +3,18 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 
 #include <fnmatch.h>
 #include <pthread.h>
 #include <string.h>
+
+struct rf_fleet_node *rf_fleet_add(struct rf_fleet *fleet, const char *id, const char *file)
+{
+    struct rf_fleet_node *node = rf_array_add(&fleet->nodes, &fleet->count, sizeof(*node));
+    *node = (struct rf_fleet_node){.id = rf_printable(rf_strdup(id)), .file = rf_strdup(file)};
+    return node;
+}
 
 void rf_fleet_node_clear(struct rf_fleet_node *node)
 {
@@ -19,6 +27,7 @@ void rf_fleet_node_clear(struct rf_fleet_node *node)
     json_decref(node->row);
     json_decref(node->keys);
     json_decref(node->trusted);
+    json_decref(node->peers);
     free(node->conflict);
 }
 
@@ -65,7 +74,7 @@ int rf_fleet_select(struct rf_fleet *fleet, const struct rf_argv *only, const st
             fleet->nodes[kept++] = *node;
             continue;
         }
-        if (!node->host && !excluded[i])
+        if (!node->host && !node->unlisted && !excluded[i])
             fprintf(stderr, "richtfest: warning: %s is invalid, so --only cannot match its nodes\n", node->id);
         rf_append_at(&fleet->left_out, &length, " %s", node->id);
         rf_fleet_node_clear(node);
@@ -93,6 +102,7 @@ void rf_fleet_clear(struct rf_fleet *fleet)
         rf_fleet_node_clear(&fleet->nodes[--fleet->count]);
     free(RF_STEAL(fleet->nodes));
     free(RF_STEAL(fleet->left_out));
+    json_decref(RF_STEAL(fleet->other_files));
     rf_fleet_connections_close(&fleet->connections);
 }
 

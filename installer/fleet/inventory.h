@@ -13,8 +13,9 @@ struct rf_fleet_node {
     char *host; /* node.hostname, or the endpoint of a member without a file of its own */
     char *file;
     char *cluster;   /* its id, or NULL */
-    size_t members;  /* of that cluster, according to `file` */
     char *problem;   /* why it cannot be contacted, or NULL */
+    bool unlisted;   /* it has no profile here, and always a problem */
+    json_t *peers;   /* {ID: true} for the other members that it reports; NULL until it is asked */
     bool own;        /* `file` is its own profile, not another member's */
     json_t *digests; /* of that file; see profiles/drift.h */
     json_t *row;     /* see status.h; NULL until it is asked */
@@ -23,12 +24,14 @@ struct rf_fleet_node {
     char *conflict;  /* a setting that another customer has too, or NULL */
 };
 
-/* Set the members up to `parallel`; the rest starts as zeroes. */
+/* Set the members up to `thorough`; the rest starts as zeroes. */
 struct rf_fleet {
     const char *directory;
     const char *user, *ssh_config, *identity; /* or NULL */
     unsigned seconds;                         /* for a node's status */
     unsigned parallel;                        /* nodes that are contacted at a time */
+    bool thorough;       /* files that are left out, and host keys without a profile, are nodes with a problem */
+    json_t *other_files; /* {PATH: true} for the YAML files that are no profile */
     struct rf_fleet_node *nodes;
     size_t count;
     char *left_out; /* the ids that rf_fleet_select has removed, each after a space; or NULL */
@@ -42,6 +45,9 @@ int rf_fleet_load(struct rf_fleet *fleet, rf_error **err);
 /* Keeps the nodes that match any glob of `only`, or all if it is empty, and none of `except`. A glob is for a node's
  * id, file or subdirectory. Fails if one matches nothing, or if no node is left. */
 int rf_fleet_select(struct rf_fleet *fleet, const struct rf_argv *only, const struct rf_argv *except, rf_error **err);
+
+/* Appends a node, which invalidates pointers to the others. */
+struct rf_fleet_node *rf_fleet_add(struct rf_fleet *fleet, const char *id, const char *file);
 
 /* NULL if no node has that id. */
 struct rf_fleet_node *rf_fleet_find(const struct rf_fleet *fleet, const char *id);

@@ -12,7 +12,7 @@
 #include <time.h>
 
 enum { ANSWER_MAX = 1 << 20, TEXT_MAX = 400, NAME_MAX_BYTES = 64, LIST_MAX = 256, CLOCK_SECONDS = 900 };
-enum { KEYS_MAX = 1000, WEEK = 7 * 24 * 3600 };
+enum { KEYS_MAX = 1000, PEERS_MAX = 16, WEEK = 7 * 24 * 3600 };
 
 static const char *const states[] = {"failed", "unhealthy", "warning", "healthy"};
 
@@ -178,6 +178,20 @@ static json_t *fetch(const struct rf_fleet *fleet, const struct rf_fleet_node *n
     return check_credible(node, status, &call, err) < 0 ? NULL : RF_STEAL(status);
 }
 
+/* Release 0.2.0 reports only the peers of its last synchronization. */
+static json_t *peers_of(const struct rf_fleet_node *node, const json_t *status)
+{
+    const json_t *listed = rf_report_value(status, "trusted.members") ?: rf_report_value(status, "cluster.peers");
+    json_t *peers = json_object();
+    for (size_t i = 0; i < json_array_size(listed) && i < PEERS_MAX; i++) {
+        const char *id = rf_json_string(json_array_get(listed, i), "node");
+        if (id && strlen(id) < NAME_MAX_BYTES && fnmatch("+([a-z0-9-])", id, FNM_EXTMATCH) == 0 &&
+            strcmp(id, node->id) != 0)
+            json_object_set(peers, id, json_true());
+    }
+    return peers;
+}
+
 void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node)
 {
     rf_autoerror rf_error *error = NULL;
@@ -193,6 +207,8 @@ void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node)
     const bool warns = json_array_size(problems) || json_array_size(json_object_get(details, "drift"));
     if (!status)
         add_problem(problems, "answer", node->problem ?: why, true);
+    json_decref(node->peers);
+    node->peers = peers_of(node, status);
     json_decref(node->trusted);
     node->trusted = json_incref(json_object_get(status, "trusted"));
     json_decref(node->row);
@@ -212,9 +228,27 @@ static void ask_one(void *data, size_t index)
     rf_fleet_ask(fleet, &fleet->nodes[index]);
 }
 
+/* The directory may be older than a join. */
+static void add_unlisted_peers(struct rf_fleet *fleet, size_t index)
+{
+    json_t *peers = fleet->nodes[index].peers;
+    for (void *at = json_object_iter(peers); at; at = json_object_iter_next(peers, at)) {
+        const char *id = json_object_iter_key(at);
+        rf_autofree char *word = rf_format(" %s ", id), *left_out = rf_format("%s ", fleet->left_out ?: "");
+        if (rf_fleet_find(fleet, id) || strstr(left_out, word))
+            continue;
+        struct rf_fleet_node *peer = rf_fleet_add(fleet, id, fleet->nodes[index].file);
+        peer->problem = rf_format("it is in the cluster of %s, but in no profile here", fleet->nodes[index].id);
+        peer->unlisted = true;
+        rf_fleet_ask(fleet, peer);
+    }
+}
+
 void rf_fleet_ask_all(struct rf_fleet *fleet)
 {
     rf_fleet_parallel(fleet, fleet->count, ask_one, fleet);
+    for (size_t i = 0; i < fleet->count; i++)
+        add_unlisted_peers(fleet, i);
 }
 
 bool rf_fleet_row_is(const json_t *row, const char *state)

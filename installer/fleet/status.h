@@ -6,6 +6,8 @@
 
 /* Asks the node and replaces its row. Thread-safe for different nodes. */
 void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node);
+
+/* Also adds a failed node for each cluster member that the profiles lack. */
 void rf_fleet_ask_all(struct rf_fleet *fleet);
 
 /* Whether the row has this "state": "failed" (no credible answer), "unhealthy", "warning" or "healthy". */

@@ -10,6 +10,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/host/admins.h"
+#include "postinstall/model/cluster.h"
 #include "profiles/schema/sshkey.h"
 
 #include <errno.h>
@@ -163,14 +164,12 @@ static void search_account(const struct search *search, const struct passwd *use
     }
 }
 
-/* Returns the names of the locked accounts, without the system's own. */
-static json_t *search_accounts(struct search *search)
+static void search_accounts(struct search *search)
 {
     rf_autofree char *path = rf_node_path(search->model, "/etc/passwd"),
                      *ours = rf_node_path(search->model, RF_SSHD_CONFIG);
     rf_autojson json_t *locked = rf_admins_locked(search->model);
     rf_autofile FILE *file = fopen(path, "re");
-    json_t *former = json_array();
     read_config(search, "sshd_config", 0);
     if (!file || !rf_exists(ours))
         doubt(search, file ? RF_SSHD_CONFIG : path, "is missing");
@@ -178,16 +177,13 @@ static json_t *search_accounts(struct search *search)
         if (!json_object_get(locked, user->pw_name) &&
             (user->pw_uid || search->root_permitted || !search->root_refused))
             search_account(search, user);
-        else if (user->pw_uid >= 1000)
-            json_array_append_new(former, text_json(user->pw_name));
     }
-    return former;
 }
 
 /* A session outlives the lock of its account, and may have a root shell. */
 static void search_sessions(const struct search *search)
 {
-    rf_autojson json_t *sessions = rf_actor_sessions(), *locked = rf_admins_locked(search->model);
+    rf_autojson json_t *sessions = rf_actor_sessions(), *former = rf_admins_former(search->model);
     for (size_t i = 0; i < json_array_size(sessions); i++) {
         const json_t *session = json_array_get(sessions, i);
         const char *name = rf_json_string(session, "admin"), *key = rf_json_string(session, "key");
@@ -195,7 +191,7 @@ static void search_sessions(const struct search *search)
             rf_format("an open session (end it with 'sudo systemctl stop %s')", rf_json_string(session, "unit"));
         rf_autofree char *why = rf_format("has %s", where);
         add_fingerprint(search->keys, key, name, where);
-        if (!key && json_object_get(locked, name))
+        if (!key && json_object_get(former, name))
             doubt(search, name, why);
     }
 }
@@ -236,12 +232,16 @@ json_t *rf_trusted_keys(const rf_node_model *model)
 {
     rf_autojson json_t *patterns = json_pack("{s:b,s:b}", RF_SSH_KEYS_DIR "/%u", true, ".ssh/authorized_keys", true);
     struct search search = {model, rf_profile_keys(model->profile), json_array(), .patterns = patterns};
-    json_t *locked = search_accounts(&search);
+    search_accounts(&search);
     read_keys(&search, RF_STATE_CLUSTER "/authorized_keys", "root");
     search_sessions(&search);
     for (size_t i = 0; i < model->guests_count; i++)
         search_guest(&search, &model->guests[i]);
     if (json_array_size(search.keys) == KEYS_MAX)
         doubt(&search, "the node", "has too many keys to list");
-    return json_pack("{s:o,s:o,s:o}", "keys", search.keys, "unknown", search.unknown, "locked", locked);
+    json_t *members = json_array();
+    for (size_t i = 0; model->cluster && i < model->cluster->members_count; i++)
+        json_array_append_new(members, json_pack("{s:s}", "node", model->cluster->members[i].id));
+    return json_pack("{s:o,s:o,s:o,s:o}", "keys", search.keys, "unknown", search.unknown, "former",
+                     rf_admins_former(model), "members", members);
 }

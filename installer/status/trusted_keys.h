@@ -11,5 +11,5 @@
 json_t *rf_profile_keys(const rf_profile *profile);
 
 /* {"keys": those, and the ones in sshd's files, open sessions and guests; "unknown": [why further keys may work];
- * "locked": [former admins' accounts]}. The caller owns it. */
+ * "former": rf_admins_former; "members": [{"node"}] of its cluster}. The caller owns it. */
 json_t *rf_trusted_keys(const rf_node_model *model);

@@ -11,6 +11,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <grp.h>
 #include <pwd.h>
 #include <shadow.h>
@@ -208,6 +209,37 @@ static enum rf_probe old_probe(struct rf_step_env *env, const void *arg, rf_erro
     return name ? RF_PROBE_TODO : RF_PROBE_DONE;
 }
 
+static char *revoked_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, RF_STATE_DIR "/admin-%s.revoked", name);
+}
+
+json_t *rf_admins_former(const rf_node_model *model)
+{
+    rf_autofree char *directory = rf_node_path(model, RF_STATE_HANDOVER "/admins");
+    rf_autojson json_t *names = rf_admins_locked(model);
+    rf_autodir DIR *entries = opendir(directory);
+    json_t *former = json_object();
+    for (const struct dirent *entry; entries && (entry = readdir(entries));)
+        if (fnmatch("*.age", entry->d_name, FNM_PERIOD) == 0)
+            json_object_setn(names, entry->d_name, strlen(entry->d_name) - strlen(".age"), json_true());
+    for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at)) {
+        const char *name = json_object_iter_key(at);
+        rf_autofree char *mark = revoked_path(model, name), *home = rf_node_path(model, "/home/%s", name);
+        rf_autofree char *password = rf_format("%s/%s.age", directory, name);
+        if (!is_admin(model, name) && (rf_exists(password) || rf_exists(home))) /* system accounts expire too */
+            json_object_set_new(former, name, json_boolean(rf_exists(mark)));
+    }
+    return former;
+}
+
+int rf_admin_mark_revoked(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autojson json_t *former = rf_admins_former(model);
+    rf_autofree char *path = revoked_path(model, name);
+    return json_object_get(former, name) ? rf_write_file(path, "", 0, 0600, err) : 0;
+}
+
 static int lock_account(struct rf_step_env *env, const struct rf_node_admin *admin, rf_error **err)
 {
     const char *name = admin->asked->name;
@@ -227,6 +259,9 @@ static int old_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         rf_autofree char *path = keys_path(&admin);
         if (lock_account(env, &admin, err) < 0)
             return rf_wrap(err, "cannot lock the account of %s, who is no longer in the profile", held);
+        rf_autofree char *mark = revoked_path(arg, held);
+        if (rf_remove_file(mark, err) < 0)
+            return -1;
         if (unlink(path) < 0)
             return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", path);
     }

@@ -38,3 +38,9 @@ extern const struct rf_step_ops rf_step_admin_password;
 
 /* {NAME: true} for each account that rf_step_admins_old has locked. The caller owns it. */
 json_t *rf_admins_locked(const rf_node_model *model);
+
+/* Records that the secrets which this former admin knew were replaced. Locking the account again undoes that. */
+int rf_admin_mark_revoked(const rf_node_model *model, const char *name, rf_error **err);
+
+/* {NAME: whether it has that mark} for each former admin, even if the account was deleted. The caller owns it. */
+json_t *rf_admins_former(const rf_node_model *model);

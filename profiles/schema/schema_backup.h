@@ -104,6 +104,6 @@
      .type = &rf_type_bool,
      .offset = PROFILE(backup.read_only),
      .fallback = "false",
-     .help = "Whether the node only restores from the repository and never writes to it, as in a restore rehearsal.",
+     .help = "Whether the node only restores from the repository and never writes to it, as in a restore drill.",
      .example = "true"},
     /* clang-format on */

@@ -212,7 +212,7 @@ case $* in
 *MemAvailable*) echo 9000000 ;;
 *custom.json*cat*) cat >"${0%/*}/region" ;;
 *.upload*cat*) cat >/dev/null ;;
-*tail*) echo '{"exit":0}' ;;
+*tail*) echo '{"exit":0,"host_keys":["ssh-rsa AAAB","ssh-ed25519 AAAC"]}' ;;
 esac
 """
 
@@ -237,6 +237,7 @@ def test_install_sends_the_signers_and_only_to_the_bound_machine(iso, key, profi
     if status:
         assert "for another machine" in done.stderr and not (folder / "region").exists()
         return
+    assert (folder / "known_hosts").read_text().split()[1:] == ["ssh-ed25519", "AAAC"]
     sent = region(folder / "region")[1]
     assert sent["allowed_signers"] == region(iso)[1]["allowed_signers"] and "token" not in sent
     assert (sent["profile"], sent["signature"]) == (profile.read_text(), (folder / "p.yaml.sig").read_text())

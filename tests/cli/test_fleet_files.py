@@ -46,6 +46,22 @@ def test_customers_that_share_what_they_must_not(fleet):
     assert fleet.rows("status", "--only=florist", status=3)["e"]["state"] == "failed"
 
 
+@pytest.mark.parametrize(("one", "other", "same"), [
+    ("sftp:u@h.example:/r", "sftp://u@h.example//r", True), ("sftp:u@h.example:./r", "sftp://u@h.example:22/r", True),
+    ("rest:https://H.example/r", "rest:https://h.example:443/r/", True),
+    ("sftp:u@h.example:r", "sftp:v@h.example:r", False)])
+def test_two_spellings_of_one_repository(fleet, one, other, same):
+    done = run("check", fleet.add("a", backup={"repository": one}), fleet.add("b", backup={"repository": other}))
+    assert done.returncode == 0 and ("same value" in done.stderr) == same
+
+
+def test_a_lost_profile_counts_against_a_key(fleet):
+    fleet.add("a", "a.yaml.txt")
+    fleet.write("known_hosts", f"b {fleet.bernd}\n")
+    (fleet.directory / "c").symlink_to("unmounted")
+    assert list(fleet.rows("status", "--key=SHA256:" + "A" * 43, status=3)) == ["a.yaml.txt", "b", "c"]
+
+
 def test_one_customer_does_not_stop_the_backups_of_the_others(fleet):
     fleet.add("a")
     for node, code in (("b", 3), ("c", 0)):
@@ -72,12 +88,13 @@ def test_the_plan_shows_values_but_no_tokens(fleet):
                          report={"url": f"https://hook.example/{secret}"})
 
     stored = json.loads(profile(14, "SECRET1").read_text())
+    stored["backup"]["keep"]["yearly"] = 10
     fleet.answer("a", "pull", [json.dumps(stored)])
     fleet.answer("a", "plan", ["Nothing to do."])
     profile(1, "SECRET2")
     text = fleet.run("plan").stdout
     assert "backup.keep.daily: 14 -> 1\n" in text and "would change: a" in text and "SECRET" not in text
-    assert text.count("a hidden part differs") == 2
+    assert text.count("a hidden part differs") == 2 and "yearly: 10 -> 0 (default)" in text
 
 
 def test_a_hanging_node_is_named_and_given_up(fleet):
@@ -96,6 +113,7 @@ def test_rotation_is_told_from_rewriting(fleet):
     lines = chain(40_000)
     assert [entry["number"] for entry in audit(chain(30))["entries"]] == list(range(11, 31))
     assert "no longer has entry 30" in audit(chain(40, admin="carla"), 3)["message"]
+    assert "number 4, 23 are" in audit(lines[:2] + lines[3:21] + lines[22:50], 3)["message"]
     assert "31 to 100 are unseen" in audit(lines[100:])["warning"]
     assert "before number 201" in audit(lines[200:], 3)["message"]
     assert "warning" not in audit(lines[20_000:])
@@ -111,12 +129,13 @@ def test_deleting_an_admin_keeps_the_rest_of_the_file(fleet, text):
     shared = fleet.write("base.yaml", text.replace("<", "").replace(">", ""))
     own = fleet.write("b.yaml", "richtfest: 1\ninclude: base.yaml\n"
                       f"node: {{id: b, hostname: b.example, admins: [{{name: bernd, ssh_keys: [{fleet.bernd}]}}]}}\n")
+    unused = fleet.write("next/base.yaml", shared.read_text())
     fleet.run("remove-admin", "bernt", "--yes", status=1)
     fleet.run("remove-admin", "bernd", status=2)
     assert "bernd" in shared.read_text()
     assert "cannot tell" in fleet.rows("remove-admin", "bernd", "--yes", status=3)["b"]["message"]
     assert shared.read_bytes().decode() == text[:text.index("<")] + text[text.index(">") + 1:]
-    assert "bernd" not in own.read_text() and run("check", own).returncode == 0
+    assert "bernd" not in own.read_text() + unused.read_text() and run("check", own).returncode == 0
 
 
 def test_a_hardware_token_can_be_the_only_login_key(fleet):

@@ -74,7 +74,8 @@ def test_secrets_show(node):
     assert json.loads(node("secrets", "show", "--json").stdout) == [{"name": "dc1", "age": "sealed\n"}]
 
 
-@pytest.mark.parametrize("line", ["guest export nobody /run/x", "guest import nobody /run/x", "cluster drain n9 --undo"])
+@pytest.mark.parametrize("line", ["guest export nobody /run/x", "guest import nobody /run/x",
+                                  "cluster drain n9 --undo"])
 def test_a_failed_operation_ends_with_an_event(node, line):
     done = node(*line.split(), "--json")
     events = [json.loads(text) for text in done.stdout.splitlines()]

@@ -98,7 +98,7 @@ def test_the_user_of_a_vpn_peer(guest, user, message):
 
 
 def test_a_repository_at_a_path():
-    nas, advice = "sftp:backup@192.168.178.20:/restic", "`sftp:USER@HOST:PATH` (see docs/how-to/office.md)"
+    nas, advice = "sftp:backup@192.168.178.20:/restic", "`sftp:USER@HOST:PATH` (see /usr/share/doc/richtfest/docs/"
     assert_warns("backup.repository", advice, backup={"repository": "/mnt/nas"})
     assert_warns("backup.copy.repository", advice, backup={"repository": nas, "copy": {"repository": "/mnt/usb"}})
     assert_warns(None, None, backup={"repository": nas})

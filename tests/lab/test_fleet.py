@@ -163,6 +163,12 @@ def test_removing_an_admin_names_the_nodes_where_the_key_may_work(fleet):
                                                                                    "n3": "done"}
     assert all([entry["action"] for entry in fleet.audit(number)].count("admin-revoke") == 1 for number in (1, 2, 3))
 
+    for admins in (["anna", "bernd"], ["anna"]):  # he returns, and learns the new secrets
+        fleet.share(admins)
+        station.run("apply", *YES, "--only=n2")
+    fleet.nodes[2].run("userdel", "--force", "--remove", "bernd")
+    assert station.results("remove-admin", "bernd", *YES, "--replace-secrets", "--only=n2") == {"n2": "done"}
+
 
 def test_a_key_outside_the_profile_is_found(fleet):
     def exposure():
@@ -173,6 +179,9 @@ def test_a_key_outside_the_profile_is_found(fleet):
     assert exposure() == {}
     fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", number=2, text=f'from="192.0.2.0/24"\t{key.public}\n')
     assert exposure() == {"n2": "it is in /home/anna/.ssh/authorized_keys"}
+    fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "bernd", 2, f"{key.public}\n{fleet.key.public}\n")
+    row = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n2", status=3)["n2"]
+    assert row["exposure"] == ["it is in /home/anna/.ssh/authorized_keys"]
     argv = fleet.station.ssh_argv("n2", "n2.test.example", f"-i{key.path}", "rm .ssh/authorized_keys; echo; cat")
     with subprocess.Popen([*fleet.station.inside, *argv], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as session:
         session.stdout.readline()
@@ -192,14 +201,14 @@ def test_an_undelivered_audit_log_raises_an_alert(fleet):
         node.run("richtfest", "audit-send")
         return node.run("richtfest", "alerts", "list", "--json", check=False).stdout
 
-    node, profile = fleet.nodes[2], fleet.profiles()[1]
+    node = fleet.nodes[2]
     assert "audit/" not in alerts()
-    node.path(PROFILE).write_text(profile.replace(":8080", ":8081"))
+    node.run("ip", "rule", "add", "dport", "8080", "prohibit")
     with node.path(LOG).open("a") as log:
         log.write(node.path(f"{STATE}/audit.head").read_text().replace("}", ',"time":1,"action":"old","message":""}'))
-    assert "audit/delivery" in alerts()
-    node.path(PROFILE).write_text(profile)
-    assert "audit/" not in alerts()
+    raised = alerts()
+    node.run("ip", "rule", "del", "dport", "8080", "prohibit")
+    assert "audit/delivery" in raised and "audit/" not in alerts()
 
 
 def test_a_nodes_error_names_the_shared_file(fleet):
@@ -422,6 +431,8 @@ def test_a_cluster_is_changed_through_its_leader(fleet, cluster, files):
 
 @pytest.mark.slow
 def test_an_admin_is_removed_from_a_cluster(fleet, cluster):
+    fleet.file(5).write_text(OWN.format(5))
+    assert "in no profile here" in fleet.station.rows("status", "--only=n5", status=3)["n6"]["problems"][0]["message"]
     fleet.file(5).write_text(OWN.format(5) + CLUSTER)
     rows = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", "--wait=120", "--replace-secrets")
     assert [(row["result"], row.get("secrets_replaced")) for row in rows.values()] == [("done", True), ("done", None)]

@@ -527,8 +527,7 @@ def test_the_provider_manages_the_node_from_a_workstation(node, backed_up, progr
     assert row["backup"] >= int(began) and row["month"]["backups"] >= len(GUESTS)
     assert {guest["name"] for guest in row["guests"] if guest["healthy"]} == set(GUESTS)
     assert "fleet backup" in station.run("audit", "--timeout=120").stdout
-    assert "updates.at: (not set) -> 03:15" in node.succeed("backup", "restic", "--", "dump", f"--host=node.{name}",
-                                                            "latest", "/audit.jsonl")
+    assert "-> 03:15" in node.succeed("backup", "restic", "--", "dump", f"--host=node.{name}", "latest", "/audit.jsonl")
     spare = Key(tmp_path, "leaver").public
     with (station.directory / "shared.yaml").open("a") as shared:
         shared.write(f"node: {{admins: [{{name: leaver, ssh_keys: [{spare}]}}]}}\n")

@@ -116,6 +116,8 @@ def test_kexec_reaches_a_booted_node(lab, rented, site, key, text):
 
     assert site.reports.wait_run_end(3, small.RUN_SECONDS, lab.trouble, allow_failed=True)["state"] == "done"
     node = Node(root.machine, key).wait_ssh()
+    recorded = (workstation.folder / "known_hosts").read_text().split()
+    assert recorded[2] in node.ssh("ssh-keyscan -t ed25519 127.0.0.1").stdout
     assert f"{provider.ADDRESS}/32" in node.ssh("ip -brief address").stdout
     assert re.findall(r"via (\S+)", node.ssh("ip route show default").stdout) == [provider.GATEWAY]
     assert [state for _, _, state in node.arrays().values()] == ["UU", "UU"]

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest fleet remove-admin. Each node gets its own stored profile without the admin, so that no other pending
  * change is rolled out with it, and no failing node has to stop the others. */
-#include "base/core/file.h"
 #include "base/core/units.h"
 #include "image/medium/signers.h"
 #include "installer/cli/fleet/fleet_command.h"
@@ -21,7 +20,6 @@ enum { RETRY_SECONDS = 5 };
 struct removal {
     struct rf_fleet_command command;
     const char *name;
-    char *mark; /* the suffix of the file that says that a node's secrets were replaced */
     json_t *keys, *details;
 };
 
@@ -32,7 +30,6 @@ struct removal {
 static void removal_clear(struct removal *self)
 {
     rf_fleet_command_close(&self->command);
-    free(self->mark);
     json_decref(self->keys);
     json_decref(self->details);
 }
@@ -45,22 +42,22 @@ static bool is_exposed(const struct removal *self, const struct rf_fleet_node *n
 
 static bool follows_leader(const struct rf_fleet_node *node)
 {
-    return node->cluster && !json_is_true(json_object_get(node->row, "leader"));
+    return json_object_size(node->peers) && !json_is_true(json_object_get(node->row, "leader"));
 }
 
 static int find_keys(struct removal *self, rf_error **err)
 {
     const struct rf_argv *given = &self->command.options.keys;
     rf_autofree char *silent = NULL;
-    bool locked = false;
+    bool former = false;
     self->keys = rf_fleet_admin_keys(&self->command.fleet, self->name);
     FOR_TASKS(task, self)
     {
-        locked |= rf_fleet_has_locked(task->node, self->name);
+        former |= rf_fleet_former_admin(task->node, self->name) != NULL;
         if (rf_fleet_row_is(task->node->row, "failed"))
             rf_append(&silent, "%s %s", silent ? "" : "; these nodes did not answer:", task->node->id);
     }
-    if (!locked && !json_object_size(self->keys))
+    if (!former && !json_object_size(self->keys))
         return rf_fail(err, RF_BAD_PROFILE, "no profile and no node that answered has an admin %s%s", self->name,
                        silent ?: "");
     for (size_t i = 0; i < given->count; i++)
@@ -130,6 +127,9 @@ static bool confirm(const struct removal *self)
         if (task->failure)
             fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
     }
+    if (self->command.fleet.left_out)
+        fprintf(stderr, "Shared files are edited too, so the next apply may also remove %s from:%s\n", self->name,
+                self->command.fleet.left_out);
     if (options->replace_secrets)
         fputs("Replacing the secrets disconnects every VPN device of these customers until it is set up again.\n",
               stderr);
@@ -142,7 +142,7 @@ static bool awaits_leader(const struct removal *self, const struct rf_fleet_task
 {
     FOR_TASKS(task, self)
     {
-        if (!member->payload && rf_fleet_same_cluster(task->node, member->node) && task->payload && !task->failure)
+        if (!member->payload && json_object_get(member->node->peers, task->node->id) && task->payload && !task->failure)
             return true;
     }
     return false;
@@ -158,9 +158,7 @@ static void ask_again(void *data, size_t index)
         return;
     for (bool told = false;; told = true, sleep(RETRY_SECONDS)) {
         rf_fleet_ask(batch->fleet, task->node);
-        const bool unfinished = !rf_fleet_has_locked(task->node, self->name) ||
-                                json_array_size(json_object_get(task->node->trusted, "unknown"));
-        if (!task->node->trusted || !unfinished || !is_exposed(self, task->node) || rf_now() > deadline)
+        if (!rf_fleet_removal_pending(task->node, self->name) || rf_now() > deadline)
             return;
         if (!told)
             fprintf(stderr, "%s: waiting up to %u s for the change from its cluster\n", task->node->id,
@@ -187,12 +185,6 @@ static void judge(const struct removal *self, struct rf_fleet_task *task)
 static int lock_out(struct removal *self, rf_error **err)
 {
     struct rf_fleet *fleet = &self->command.fleet;
-    FOR_TASKS(task, self)
-    { /* an admin who came back has seen the new secrets */
-        rf_autofree char *path = rf_fleet_state_path(fleet, task->node->id, self->mark);
-        if (task->node->trusted && !rf_fleet_has_locked(task->node, self->name) && rf_remove_file(path, err) < 0)
-            return -1;
-    }
     if (rf_fleet_admin_delete(fleet, self->name, self->keys, err) < 0 ||
         rf_fleet_command_change_all(&self->command, "apply", err) < 0)
         return -1;
@@ -204,30 +196,41 @@ static int lock_out(struct removal *self, rf_error **err)
     return 0;
 }
 
-/* While the key works on any member, the admin could export the new secrets too. */
-static const char *obstacle(const struct removal *self, const struct rf_fleet_task *own)
+/* A cluster has one set of secrets. */
+struct secrets {
+    bool known; /* the admin had an account */
+    bool replaced;
+    bool exposed; /* on another member, where the admin could export the new ones */
+    bool led;
+};
+
+static void add_member(const struct removal *self, const struct rf_fleet_node *node, struct secrets *secrets)
 {
-    size_t members = 0;
-    FOR_TASKS(task, self)
-    {
-        members += rf_fleet_same_cluster(task->node, own->node) && !is_exposed(self, task->node);
-    }
-    if (members < own->node->members)
-        return "a member of its cluster is not selected, or the key may work there";
-    return json_is_true(json_object_get(own->node->row, "fleet")) ? NULL : "it accepts no fleet requests";
+    const json_t *former = node ? rf_fleet_former_admin(node, self->name) : NULL;
+    secrets->known |= former != NULL;
+    secrets->replaced |= json_is_true(former);
+    secrets->exposed |= !node || is_exposed(self, node);
+    secrets->led |= node && !follows_leader(node) && json_is_true(json_object_get(node->row, "fleet"));
 }
 
 static void request_secrets(const struct removal *self, struct rf_fleet_task *task)
 {
-    rf_autofree char *path = rf_fleet_state_path(&self->command.fleet, task->node->id, self->mark);
-    if (task->failure)
-        return;
-    if (rf_exists(path) || !rf_fleet_has_locked(task->node, self->name)) {
-        fprintf(stderr, "%s keeps its secrets: %s\n", task->node->id,
-                rf_exists(path) ? "an earlier run has replaced them" : "it has no account of that name");
-    } else if (obstacle(self, task)) {
-        rf_fleet_task_fail(task, "the key is gone, but the secrets are unchanged: %s", obstacle(self, task));
-    } else if (!follows_leader(task->node)) {
+    json_t *peers = task->node->peers;
+    struct secrets secrets = {0};
+    add_member(self, task->node, &secrets);
+    for (void *at = json_object_iter(peers); at; at = json_object_iter_next(peers, at))
+        add_member(self, rf_fleet_find(&self->command.fleet, json_object_iter_key(at)), &secrets);
+    if (secrets.exposed || (!secrets.led && !secrets.replaced)) {
+        rf_fleet_task_fail(task, "the key is gone, but the secrets are unchanged: %s",
+                           secrets.exposed ? "a member of its cluster is not selected, or the key may work there"
+                                           : "neither it nor a cluster leader accepts the request");
+    } else if (!secrets.known) {
+        rf_fleet_task_fail(task,
+                           "it keeps its secrets, because it has no record of %s; if it was reinstalled since, run "
+                           "'richtfest admin revoke %s' there",
+                           self->name, self->name);
+        task->state = RF_TASK_SKIPPED;
+    } else if (!secrets.replaced && !follows_leader(task->node)) {
         rf_free_secret(task->payload);
         task->payload = rf_strdup(self->name);
         task->state = RF_TASK_UNTOUCHED;
@@ -236,23 +239,21 @@ static void request_secrets(const struct removal *self, struct rf_fleet_task *ta
 
 static int replace_secrets(struct removal *self, rf_error **err)
 {
-    rf_autojson json_t *record = json_pack("{s:I}", "time", (json_int_t)time(NULL));
     FOR_TASKS(task, self)
     {
-        request_secrets(self, task);
+        if (!task->failure)
+            request_secrets(self, task);
     }
     if (rf_fleet_command_change_all(&self->command, "revoke", err) < 0)
         return -1;
     FOR_TASKS(task, self)
     {
-        if (!task->request.action)
-            continue;
-        rf_autofree char *failure = RF_STEAL(task->failure);
-        json_object_set_new(json_object_get(self->details, task->node->id), "secrets_replaced", json_boolean(!failure));
+        if (task->failure || !follows_leader(task->node))
+            json_object_set_new(json_object_get(self->details, task->node->id), "secrets_replaced",
+                                json_boolean(!task->failure));
+        rf_autofree char *failure = task->request.action ? RF_STEAL(task->failure) : NULL;
         if (failure)
             rf_fleet_task_fail(task, "the key is gone, but replacing the secrets failed: %s", failure);
-        else if (rf_fleet_state_save(&self->command.fleet, task->node->id, self->mark, record, err) < 0)
-            return -1;
     }
     return 0;
 }
@@ -265,7 +266,6 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
     if (code != RF_OK)
         return code;
     self.name = *self.command.arguments;
-    self.mark = rf_format("revoked-%s", self.name);
     if (strlen(self.name) > 32 || fnmatch("+([A-Za-z0-9._-])", self.name, FNM_EXTMATCH) != 0)
         return rf_say_usage(subcommand, "expected an account name from `node.admins`");
     if (rf_fleet_command_ask(&self.command, &error) < 0 || find_keys(&self, &error) < 0 ||

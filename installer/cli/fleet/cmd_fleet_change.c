@@ -51,7 +51,7 @@ static int plan_and_apply(const struct rf_subcommand *self, int argc, char **arg
         return rf_say_error(error);
     for (size_t i = 0; i < command.fleet.count; i++) {
         const struct rf_fleet_task *task = &command.batch.tasks[i];
-        refused |= task->node->problem || (task->payload && task->failure);
+        refused |= (task->node->problem && !task->node->unlisted) || (task->payload && task->failure);
     }
     return self == &rf_cmd_fleet_plan || refused ? rf_fleet_command_end(&command, plans)
                                                  : roll_out(&command, "apply", plans);

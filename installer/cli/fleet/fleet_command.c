@@ -63,6 +63,7 @@ int rf_fleet_command_open(struct rf_fleet_command *command, const struct rf_subc
         words[0][--length] = '\0';
     command->arguments = words + 1;
     command->fleet = (struct rf_fleet){words[0], options->user, options->ssh_config, .identity = options->identity};
+    command->fleet.thorough = options->keys.count || self == &rf_cmd_fleet_remove_admin;
     command->batch.fleet = &command->fleet;
     const char *mistake = read_values(command);
     if (mistake)

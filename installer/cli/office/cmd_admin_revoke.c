@@ -43,12 +43,9 @@ static int admit(const rf_node_model *model, const char *name, bool confirmed, r
     if (rf_sources_have(ssh, RF_SOURCE_VPN) && !rf_sources_have_address(ssh))
         return rf_fail(err, RF_BAD_PROFILE,
                        "new VPN keys would lock you out; add your address to `access.ssh.from` and apply first");
-    rf_autojson json_t *locked = rf_admins_locked(model);
-    if (!json_object_get(locked, name)) /* no error, because a reinstalled node has no such account */
-        fprintf(stderr,
-                "richtfest: warning: this node has no locked account %s; check the name, and that the last apply "
-                "succeeded\n",
-                name);
+    rf_autojson json_t *former = rf_admins_former(model);
+    if (!json_object_get(former, name)) /* no error, because a reinstalled node has no such account */
+        fprintf(stderr, "richtfest: warning: this node knows no former admin %s; check the name\n", name);
     if (!confirmed)
         return rf_fail(err, RF_USAGE, "this disconnects every VPN device, and delivers new passwords to %s; add --yes",
                        admins);
@@ -143,7 +140,7 @@ static int rotate(const char *name, const struct options *options, rf_error **er
     if (rf_run_argv(command.env.runner, RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), err) <
         0)
         return -1;
-    return missed ? RF_FAILED : RF_OK;
+    return missed ? RF_FAILED : rf_admin_mark_revoked(model, name, err);
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)

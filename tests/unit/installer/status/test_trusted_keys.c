@@ -27,7 +27,7 @@ static void sshd_settings_are_followed(void **state)
     fixture_write(&fixture, "/root/.ssh/authorized_keys", key, 0600);
     fixture_write(&fixture, "/etc/keys/root", key, 0600);
     assert_false(reports(&fixture, "keys", "authorized_keys"));
-    assert_true(reports(&fixture, "locked", "old") && reports(&fixture, "unknown", "[]"));
+    assert_true(reports(&fixture, "former", "old") && reports(&fixture, "unknown", "[]"));
 
     fixture_write(&fixture, "/etc/ssh/sshd_config.d/own.conf",
                   "Match Address 192.0.2.1\n permitrootlogin=yes\n AuthorizedKeysFile \"/etc/keys/%u\"\n"

@@ -25,7 +25,8 @@ static void a_bridge_that_stays_and_a_smaller_disk_are_said(void **state)
     rf_autofree char *said = rf_node_unheeded(fixture.model, facts);
     assert_string_equal(
         said, "network.bridges: the bridge over the uplink is not removed, because a mistake would disconnect the "
-              "node; add it to the profile again, or remove it manually (docs/how-to/bridge-guests.md)\n"
+              "node; add it to the profile again, or remove it manually "
+              "(/usr/share/doc/richtfest/docs/how-to/bridge-guests.md)\n"
               "guests[0].disk: dc1 keeps its disk of 85.9 GB, because disks are never shrunk; set 'disk: 81920 MiB'");
     fixture_close(&fixture);
 }

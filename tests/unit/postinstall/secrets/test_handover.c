@@ -97,7 +97,7 @@ static void keys_that_age_does_not_take_are_left_out(void **state)
 {
     (void)state;
     char *ecdsa[] = {"ecdsa-sha2-nistp256 AAAA a"}, *both[] = {"sk-ssh-ed25519@openssh.com AAAA b", "ssh-rsa AAAA c"};
-    struct rf_admin admins[] = {{"a", ecdsa, 1}, {"b", both, 2}};
+    struct rf_admin admins[] = {{"a", ecdsa, 1, NULL, 0}, {"b", ecdsa, 1, both, 2}};
     rf_profile profile = {.file = "p.yaml", .node = {.admins = admins, .admins_count = 2}};
     rf_autofree char *of_b = rf_profile_recipients(&profile, &admins[1]);
     rf_autofree char *of_a = rf_profile_recipients(&profile, &admins[0]);
