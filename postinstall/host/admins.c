@@ -16,6 +16,7 @@
 #include <pwd.h>
 #include <shadow.h>
 #include <string.h>
+#include <time.h>
 
 enum { TEXT_MAX = 65536, PASSWORD_LENGTH = 20 };
 
@@ -152,6 +153,18 @@ static int leave_group(struct rf_step_env *env, const struct rf_node_admin *admi
     return rf_run_argv(env->runner, RF_ARGV("gpasswd", "--delete", admin->asked->name, group), err);
 }
 
+/* The name may now be another person's, or the former credentials may have been stolen. Without a password, the step
+ * rf_step_admin_password delivers a new one. */
+static int unlock_account(struct rf_step_env *env, const struct rf_node_admin *admin, rf_error **err)
+{
+    const char *name = admin->asked->name;
+    rf_autofree char *ssh = rf_node_path(admin->node, "/home/%s/.ssh", name);
+    rf_autofree char *aside = rf_format("%s.before-%lld", ssh, (long long)time(NULL));
+    if (rename(ssh, aside) < 0 && errno != ENOENT)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s", ssh);
+    return rf_run_argv(env->runner, RF_ARGV("usermod", "--expiredate", "", "--password", "!", name), err);
+}
+
 /* The keys first: from then on the admin gets in, whatever fails later. */
 static int admin_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
@@ -164,7 +177,7 @@ static int admin_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     if (!account_exists(admin) &&
         rf_run_argv(env->runner, RF_ARGV("useradd", "--create-home", "--shell", "/bin/bash", name), err) < 0)
         return -1;
-    if (locked(admin) && rf_run_argv(env->runner, RF_ARGV("usermod", "--expiredate", "", name), err) < 0)
+    if (locked(admin) && unlock_account(env, admin, err) < 0)
         return -1;
     if (!group_has(admin, ADMIN_GROUP) &&
         rf_run_argv(env->runner, RF_ARGV("usermod", "--append", "--groups", ADMIN_GROUP, name), err) < 0)
