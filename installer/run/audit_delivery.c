@@ -76,11 +76,22 @@ static int advance(const char *line, rf_error **err)
     return rf_write_file(SENT, text, strlen(text), 0600, err);
 }
 
+/* After a very long outage, the log has rotated past the first undelivered entry. */
+static int record_loss(const char *lines, rf_error **err)
+{
+    rf_autofree char *sent = rf_read_line(SENT), *ranges = rf_read_line(RF_AUDIT_LOST);
+    struct rf_audit_link next, oldest;
+    if (!sent || !rf_audit_link_of(sent, &next) || !rf_audit_link_of(lines, &oldest) || next.number >= oldest.number)
+        return 0;
+    rf_append(&ranges, "%s%lld to %lld", ranges ? ", " : "", next.number, oldest.number - 1);
+    return rf_write_file(RF_AUDIT_LOST, ranges, strlen(ranges), 0600, err) < 0 ? -1 : advance(lines, err);
+}
+
 /* Returns how many it has delivered. Each event has the line itself, so that the receiver can follow the chain. */
 static int send_new(const struct sender *sender, rf_events *events, rf_error **err)
 {
     rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, err);
-    if (!lines)
+    if (!lines || record_loss(lines, err) < 0)
         return -1;
     const char *line = first_unsent(lines);
     int count = 0;
@@ -139,7 +150,11 @@ char *rf_audit_undelivered(const char *lines)
 {
     const char *line = first_unsent(lines);
     rf_autojson json_t *entry = json_loadb(line, strcspn(line, "\n"), 0, NULL);
-    rf_autofree char *why = rf_read_line(FAILURE);
+    rf_autofree char *why = rf_read_line(FAILURE), *lost = rf_read_line(RF_AUDIT_LOST);
+    if (lost)
+        return rf_printable(rf_format("report.url never got entries %s of the audit log, which only a backup may still "
+                                      "have; to clear this, run 'sudo richtfest audit --acknowledge'",
+                                      lost));
     if (!is_entry(line) || time(NULL) - rf_json_integer(entry, "time", 0) < FAILED_SECONDS ||
         (!why && (changed_lately(SENT) || changed_lately(RF_STATE_PROFILE))))
         return NULL;

@@ -125,5 +125,7 @@ def test_a_long_log_is_delivered_once_despite_an_outage(node):
         (node.state / "profile.yaml").write_text((node.state / "profile.yaml").read_text().replace("/'}", "/new'}"))
         server.lines, server.capacity = [], 5
         node("audit-send")
+        store(node, lines[100:])
+        node("audit-send")
         server.shutdown()
-    assert server.lines == lines[:5]
+    assert server.lines == lines[:5] and "lacks entries 6 to 100" in node("audit", "--acknowledge").stdout

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest audit, and what PAM and systemd run for the audit log. */
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/cli/json_output.h"
@@ -7,6 +8,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/actor.h"
 #include "installer/run/audit.h"
+#include "installer/run/audit_delivery.h"
 #include "installer/run/audit_log.h"
 #include "profiles/schema/sshkey.h"
 
@@ -67,6 +69,10 @@ static void acknowledge(void)
             record_acknowledgement(open);
     }
     record_acknowledgement(open);
+    rf_autofree char *lost = rf_read_line(RF_AUDIT_LOST);
+    rf_autofree char *message = rf_format("acknowledged that report.url lacks entries %s", lost ?: "");
+    if (lost && rf_remove_file(RF_AUDIT_LOST, NULL) == 0)
+        rf_audit_record(NULL, "loss-acknowledged", message);
 }
 
 static int show(const struct rf_subcommand *self, int argc, char **argv)
