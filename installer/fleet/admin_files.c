@@ -20,7 +20,8 @@ static void collect(json_t *keys, const json_t *listed, const char *name, const 
     for (size_t i = 0; i < json_array_size(listed); i++) {
         const char *owner = rf_json_string(json_array_get(listed, i), "name"),
                    *key = rf_json_string(json_array_get(listed, i), "key");
-        if (owner && (!name || strcmp(owner, name) == 0) && !json_object_get(except, key))
+        if (owner && key && strncmp(key, "SHA256:", strlen("SHA256:")) == 0 && (!name || strcmp(owner, name) == 0) &&
+            !json_object_get(except, key))
             json_object_set(keys, key, json_true());
     }
 }
@@ -48,8 +49,23 @@ json_t *rf_fleet_admin_keys(const struct rf_fleet *fleet, const char *name)
     for (size_t i = 0; i < fleet->count; i++) {
         collect(keys, json_object_get(fleet->nodes[i].row, "admins"), name, NULL);
         collect(keys, json_object_get(fleet->nodes[i].trusted, "keys"), name, assigned);
+        collect(keys, json_object_get(fleet->nodes[i].trusted, "disabled"), name, assigned);
     }
     return keys;
+}
+
+void rf_fleet_admin_preview(const struct rf_fleet *fleet, const char *name, json_t *keys)
+{
+    for (void *at = json_object_iter(keys); at; at = json_object_iter_next(keys, at)) {
+        rf_autofree char *nodes = NULL, *key = rf_printable(rf_format("%.64s", json_object_iter_key(at)));
+        for (size_t i = 0, length = 0; i < fleet->count; i++) {
+            rf_autojson json_t *own = json_object();
+            collect(own, fleet->nodes[i].keys, name, NULL);
+            if (json_object_get(own, key))
+                rf_append_at(&nodes, &length, " %s", fleet->nodes[i].id);
+        }
+        fprintf(stderr, "%s has the key %s%s%s\n", name, key, nodes ? " in the profiles of" : "", nodes ?: "");
+    }
 }
 
 static void edit(const char *path, const char *name)

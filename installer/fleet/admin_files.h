@@ -13,3 +13,6 @@ int rf_fleet_admin_delete(struct rf_fleet *fleet, const char *name, const json_t
 
 /* Whether a profile gives that key to the admin. */
 bool rf_fleet_admin_owns(const struct rf_fleet *fleet, const char *name, const char *key);
+
+/* Prints each key and its nodes on standard error, because two people may have one name. */
+void rf_fleet_admin_preview(const struct rf_fleet *fleet, const char *name, json_t *keys);

@@ -131,8 +131,8 @@ static char *complaint(const struct rf_child *child, const struct rf_fleet *flee
     if (child->status == RF_SSH_LOST && strstr(log, "Host key verification failed"))
         return rf_format("its host key is unknown; run 'richtfest fleet trust %s %s'", fleet->directory, id);
     if (child->status == RF_SSH_LOST && strstr(log, DENIED))
-        return rf_format("%.*s; check --user, and load a key that has a passphrase or PIN with 'ssh-add'",
-                         (int)strcspn(denial(log), "\r\n"), denial(log));
+        return rf_format("%.*s); check --user, and load a key that has a passphrase or PIN with 'ssh-add'",
+                         (int)strcspn(denial(log), ")\r\n"), denial(log));
     for (size_t length = strlen(log); length && strchr("\r\n", log[length - 1]);)
         log[--length] = '\0';
     const char *error = rf_error_in_output(log), *last = strrchr(log, '\n');

@@ -19,6 +19,7 @@ struct loader {
     struct rf_fleet *fleet;
     struct rf_conflicts conflicts;
     rf_problems warnings;
+    size_t strays;
     json_t *primary; /* {ID: HOSTNAME} of the *.yaml and *.yml files at the top */
 };
 
@@ -107,11 +108,11 @@ static int primary_first(const FTSENT **left, const FTSENT **right)
 static void leave_out(struct loader *self, const char *id, const char *path, const char *why)
 {
     rf_problem_at(&self->warnings, path, 0, 0, id, "%s", why);
-    if (!self->fleet->thorough)
-        return;
     struct rf_fleet_node *node = rf_fleet_add(self->fleet, id ?: path + strlen(self->fleet->directory) + 1, path);
     node->problem = rf_strdup(why);
     node->unlisted = true;
+    node->tolerated = !self->fleet->thorough;
+    self->strays++;
 }
 
 /* A profile may have been emptied, moved or deleted by mistake. */
@@ -199,7 +200,7 @@ int rf_fleet_load(struct rf_fleet *fleet, rf_error **err)
     check_known_hosts(&self);
     rf_autofree char *warnings = rf_warnings_text(&self.warnings);
     fputs(rf_printable_lines(warnings), stderr);
-    if (!fleet->count)
+    if (fleet->count == (fleet->thorough ? 0 : self.strays))
         return rf_fail(err, RF_USAGE, "%s has no profile (*.yaml)", fleet->directory);
     qsort(fleet->nodes, fleet->count, sizeof(*fleet->nodes), by_id);
     merge_duplicates(fleet);

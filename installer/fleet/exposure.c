@@ -86,3 +86,10 @@ bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *finge
     }
     return !restricted;
 }
+
+bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, const char *name)
+{
+    rf_autojson json_t *reasons = json_array();
+    add_places(reasons, "", json_object_get(node->trusted, "keys"), keys, name);
+    return json_array_size(reasons);
+}

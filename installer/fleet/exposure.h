@@ -16,3 +16,6 @@ bool rf_fleet_removal_pending(const struct rf_fleet_node *node, const char *name
 
 /* False if the node is known to have `updates.signers` without this key, which may be NULL. */
 bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *fingerprint);
+
+/* Whether the node itself reports such a key. */
+bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, const char *name);

@@ -76,7 +76,7 @@ int rf_fleet_select(struct rf_fleet *fleet, const struct rf_argv *only, const st
         }
         if (!node->host && !node->unlisted && !excluded[i])
             fprintf(stderr, "richtfest: warning: %s is invalid, so --only cannot match its nodes\n", node->id);
-        rf_append_at(&fleet->left_out, &length, " %s", node->id);
+        rf_append_at(&fleet->left_out, &length, node->unlisted ? " (%s)" : " %s", node->id);
         rf_fleet_node_clear(node);
     }
     fleet->count = kept;

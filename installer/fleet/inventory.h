@@ -15,6 +15,7 @@ struct rf_fleet_node {
     char *cluster;   /* its id, or NULL */
     char *problem;   /* why it cannot be contacted, or NULL */
     bool unlisted;   /* it has no profile here, and always a problem */
+    bool tolerated;  /* that is only a warning, because release 0.2.0 succeeded */
     json_t *peers;   /* {ID: true} for the other members that it reports; NULL until it is asked */
     bool own;        /* `file` is its own profile, not another member's */
     json_t *digests; /* of that file; see profiles/drift.h */
@@ -30,11 +31,11 @@ struct rf_fleet {
     const char *user, *ssh_config, *identity; /* or NULL */
     unsigned seconds;                         /* for a node's status */
     unsigned parallel;                        /* nodes that are contacted at a time */
-    bool thorough;       /* files that are left out, and host keys without a profile, are nodes with a problem */
+    bool thorough;       /* files that are left out, and host keys without a profile, are failures */
     json_t *other_files; /* {PATH: true} for the YAML files that are no profile */
     struct rf_fleet_node *nodes;
     size_t count;
-    char *left_out; /* the ids that rf_fleet_select has removed, each after a space; or NULL */
+    char *left_out; /* " ID" for each node that rf_fleet_select has removed, " (ID)" if unlisted; or NULL */
     struct rf_fleet_connections connections;
 };
 

@@ -206,7 +206,7 @@ void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node)
         add_problem(problems, "profile", conflict, false);
     const bool warns = json_array_size(problems) || json_array_size(json_object_get(details, "drift"));
     if (!status)
-        add_problem(problems, "answer", node->problem ?: why, true);
+        add_problem(problems, "answer", node->problem ?: why, !node->tolerated);
     json_decref(node->peers);
     node->peers = peers_of(node, status);
     json_decref(node->trusted);
@@ -214,7 +214,7 @@ void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node)
     json_decref(node->row);
     node->row = json_pack("{s:s,s:s?,s:o,s:s?,s:s,s:o}", "node", node->id, "host", node->host, "file",
                           shortened(node->file, TEXT_MAX), "cluster", node->cluster, "state",
-                          states[!status                 ? 0
+                          states[!status                 ? (node->tolerated ? 2 : 0)
                                  : has_failure(problems) ? 1
                                  : warns                 ? 2
                                                          : 3],

@@ -63,7 +63,7 @@ static json_t *cells_of(const json_t *row, enum rf_language language)
     rf_autofree char *updates = json_is_integer(pending) ? rf_format("%lld", json_integer_value(pending)) : NULL;
     json_t *cells = json_pack("{s:s,s:s,s:o}", "node", rf_json_string(row, "node"), "state",
                               word(rf_json_string(row, "state"), language), "problem", problem_of(row));
-    if (rf_fleet_row_is(row, "failed"))
+    if (rf_fleet_row_is(row, "failed") || !rf_json_string(row, "host"))
         return cells;
     json_object_update_new(
         cells, json_pack("{s:s*,s:o,s:o,s:s+,s:s*,s:s*}", "release", rf_json_string(row, "release"), "backup",

@@ -164,20 +164,29 @@ static void search_account(const struct search *search, const struct passwd *use
     }
 }
 
-static void search_accounts(struct search *search)
+/* Returns the keys of the locked accounts, which tell whose a key elsewhere is. */
+static json_t *search_accounts(struct search *search)
 {
     rf_autofree char *path = rf_node_path(search->model, "/etc/passwd"),
                      *ours = rf_node_path(search->model, RF_SSHD_CONFIG);
     rf_autojson json_t *locked = rf_admins_locked(search->model);
     rf_autofile FILE *file = fopen(path, "re");
+    rf_autojson json_t *former = rf_admins_former(search->model);
+    const struct search disabled = {search->model, json_array(), .patterns = search->patterns};
     read_config(search, "sshd_config", 0);
     if (!file || !rf_exists(ours))
         doubt(search, file ? RF_SSHD_CONFIG : path, "is missing");
     for (const struct passwd *user; file && (user = fgetpwent(file));) {
-        if (!json_object_get(locked, user->pw_name) &&
-            (user->pw_uid || search->root_permitted || !search->root_refused))
+        const char *name = user->pw_name;
+        rf_autofree char *open = rf_format("an unlocked account (lock it with 'sudo usermod --expiredate 1 %s')", name);
+        if (json_object_get(locked, name))
+            search_account(&disabled, user);
+        else if (user->pw_uid || search->root_permitted || !search->root_refused)
             search_account(search, user);
+        if (json_object_get(former, name) && !json_object_get(locked, name))
+            add_fingerprint(search->keys, "password", name, open);
     }
+    return disabled.keys;
 }
 
 /* A session outlives the lock of its account, and may have a root shell. */
@@ -232,7 +241,7 @@ json_t *rf_trusted_keys(const rf_node_model *model)
 {
     rf_autojson json_t *patterns = json_pack("{s:b,s:b}", RF_SSH_KEYS_DIR "/%u", true, ".ssh/authorized_keys", true);
     struct search search = {model, rf_profile_keys(model->profile), json_array(), .patterns = patterns};
-    search_accounts(&search);
+    json_t *disabled = search_accounts(&search);
     read_keys(&search, RF_STATE_CLUSTER "/authorized_keys", "root");
     search_sessions(&search);
     for (size_t i = 0; i < model->guests_count; i++)
@@ -242,6 +251,6 @@ json_t *rf_trusted_keys(const rf_node_model *model)
     json_t *members = json_array();
     for (size_t i = 0; model->cluster && i < model->cluster->members_count; i++)
         json_array_append_new(members, json_pack("{s:s}", "node", model->cluster->members[i].id));
-    return json_pack("{s:o,s:o,s:o,s:o}", "keys", search.keys, "unknown", search.unknown, "former",
-                     rf_admins_former(model), "members", members);
+    return json_pack("{s:o,s:o,s:o,s:o,s:o}", "keys", search.keys, "disabled", disabled, "unknown", search.unknown,
+                     "former", rf_admins_former(model), "members", members);
 }

@@ -24,9 +24,11 @@ def test_every_profile_is_read_or_named(fleet):
     fleet.write("north/typo.yaml", "richtfest: 1\nnode: [")
     fleet.write("north/playbook.yaml", "- hosts: all\n")
     (fleet.directory / "north/loop").symlink_to("..")
-    assert list(fleet.rows("status", status=3)) == ["north/typo.yaml", "a", "b", "c", "d"]
+    assert list(fleet.rows("status", status=3)) == ["north/typo.yaml", "a", "b", "c", "d", "e.yaml.txt"]
     warnings = fleet.run("status", status=3).stderr
     assert "e.yaml.txt: warning: left out" in warnings and "copies/a.yaml: warning: left out" in warnings
+    assert fleet.rows("audit", "--only=e*")["e.yaml.txt"]["result"] == "skipped"
+    (fleet.directory / "e.yaml.txt").unlink()
     assert list(fleet.rows("status", "--only=north/bakery", "--only=c")) == ["b", "c"]
     assert list(fleet.rows("status", "--except=north", "--except=D")) == ["a", "c"]
     assert list(fleet.rows("status", "--only=!(b|typo)")) == ["a", "c", "d"]

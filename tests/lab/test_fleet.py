@@ -189,6 +189,31 @@ def test_a_key_outside_the_profile_is_found(fleet):
     wait_for(lambda: not exposure(), "the session's end", 30)
 
 
+def test_a_former_admins_account_stays_under_watch(fleet):
+    def remove(status=0):
+        return fleet.station.rows("remove-admin", "bernd", *YES, "--only=n3", "--replace-secrets", status=status)["n3"]
+
+    def password():
+        return node.run("getent", "shadow", "bernd").stdout.split(":")[1]
+
+    node, spare = fleet.nodes[3], Key(fleet.folder, "laptop").public
+    before = password()
+    fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "bernd", 3, spare)
+    remove()
+    (fleet.station.directory / ".fleet/bernd.former-admin").unlink()
+    fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "anna", 3, spare)
+    assert remove(3)["exposure"] == ["it is in /home/anna/.ssh/authorized_keys"]
+    fleet.ssh("rm .ssh/authorized_keys", "anna", 3)
+    assert [remove()["result"], remove()["result"]] == ["done", "unchanged"]  # he could have read the new secrets
+    node.run("usermod", "--expiredate=", "bernd")
+    node.run(*remove(3)["exposure"][-1].split("'")[1].split())
+
+    fleet.share()
+    fleet.station.run("apply", *YES)
+    assert password().startswith("$") and password() != before
+    assert fleet.station.rows("status", "--key", fingerprint(spare)) == {}
+
+
 def test_polling_does_not_fill_the_audit_log(fleet):
     assert fleet.station.run("ssh", "n1", "--", "id", "-un").stdout == "anna\n"
     before = fleet.audit()

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest fleet remove-admin. Each node gets its own stored profile without the admin, so that no other pending
  * change is rolled out with it, and no failing node has to stop the others. */
+#include "base/core/file.h"
 #include "base/core/units.h"
 #include "image/medium/signers.h"
 #include "installer/cli/fleet/fleet_command.h"
@@ -20,6 +21,7 @@ enum { RETRY_SECONDS = 5 };
 struct removal {
     struct rf_fleet_command command;
     const char *name;
+    char *mark; /* the suffix of a file that says that the key worked on a node since its secrets were replaced */
     json_t *keys, *details;
 };
 
@@ -30,6 +32,7 @@ struct removal {
 static void removal_clear(struct removal *self)
 {
     rf_fleet_command_close(&self->command);
+    free(self->mark);
     json_decref(self->keys);
     json_decref(self->details);
 }
@@ -43,6 +46,36 @@ static bool is_exposed(const struct removal *self, const struct rf_fleet_node *n
 static bool follows_leader(const struct rf_fleet_node *node)
 {
     return json_object_size(node->peers) && !json_is_true(json_object_get(node->row, "leader"));
+}
+
+/* A cluster has one set of secrets. */
+struct secrets {
+    bool known; /* the admin had an account */
+    bool replaced, outdated;
+    bool exposed; /* on another member, where the admin could export the new ones */
+    bool led;
+};
+
+static void add_member(const struct removal *self, const struct rf_fleet_node *node, struct secrets *secrets)
+{
+    const json_t *former = node ? rf_fleet_former_admin(node, self->name) : NULL;
+    rf_autofree char *mark = node ? rf_fleet_state_path(&self->command.fleet, node->id, self->mark) : NULL;
+    secrets->outdated |= mark && rf_exists(mark);
+    secrets->known |= former != NULL;
+    secrets->replaced |= json_is_true(former);
+    secrets->exposed |= !node || is_exposed(self, node);
+    secrets->led |= node && !follows_leader(node) && json_is_true(json_object_get(node->row, "fleet"));
+}
+
+static struct secrets secrets_of(const struct removal *self, const struct rf_fleet_node *node)
+{
+    json_t *peers = node->peers;
+    struct secrets secrets = {0};
+    add_member(self, node, &secrets);
+    for (void *at = json_object_iter(peers); at; at = json_object_iter_next(peers, at))
+        add_member(self, rf_fleet_find(&self->command.fleet, json_object_iter_key(at)), &secrets);
+    secrets.replaced &= !secrets.outdated;
+    return secrets;
 }
 
 static int find_keys(struct removal *self, rf_error **err)
@@ -99,6 +132,9 @@ static int prepare_all(struct removal *self, rf_error **err)
     struct rf_fleet_batch *batch = &self->command.batch;
     FOR_TASKS(task, self)
     {
+        if (rf_fleet_key_works(task->node, self->keys, self->name) && secrets_of(self, task->node).replaced &&
+            rf_fleet_state_save(batch->fleet, task->node->id, self->mark, self->keys, err) < 0)
+            return -1;
         if (!task->failure && !is_exposed(self, task->node))
             task->state = RF_TASK_UNCHANGED;
     }
@@ -127,6 +163,7 @@ static bool confirm(const struct removal *self)
         if (task->failure)
             fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
     }
+    rf_fleet_admin_preview(&self->command.fleet, self->name, self->keys);
     if (self->command.fleet.left_out)
         fprintf(stderr, "Shared files are edited too, so the next apply may also remove %s from:%s\n", self->name,
                 self->command.fleet.left_out);
@@ -196,30 +233,9 @@ static int lock_out(struct removal *self, rf_error **err)
     return 0;
 }
 
-/* A cluster has one set of secrets. */
-struct secrets {
-    bool known; /* the admin had an account */
-    bool replaced;
-    bool exposed; /* on another member, where the admin could export the new ones */
-    bool led;
-};
-
-static void add_member(const struct removal *self, const struct rf_fleet_node *node, struct secrets *secrets)
-{
-    const json_t *former = node ? rf_fleet_former_admin(node, self->name) : NULL;
-    secrets->known |= former != NULL;
-    secrets->replaced |= json_is_true(former);
-    secrets->exposed |= !node || is_exposed(self, node);
-    secrets->led |= node && !follows_leader(node) && json_is_true(json_object_get(node->row, "fleet"));
-}
-
 static void request_secrets(const struct removal *self, struct rf_fleet_task *task)
 {
-    json_t *peers = task->node->peers;
-    struct secrets secrets = {0};
-    add_member(self, task->node, &secrets);
-    for (void *at = json_object_iter(peers); at; at = json_object_iter_next(peers, at))
-        add_member(self, rf_fleet_find(&self->command.fleet, json_object_iter_key(at)), &secrets);
+    const struct secrets secrets = secrets_of(self, task->node);
     if (secrets.exposed || (!secrets.led && !secrets.replaced)) {
         rf_fleet_task_fail(task, "the key is gone, but the secrets are unchanged: %s",
                            secrets.exposed ? "a member of its cluster is not selected, or the key may work there"
@@ -234,6 +250,16 @@ static void request_secrets(const struct removal *self, struct rf_fleet_task *ta
         rf_free_secret(task->payload);
         task->payload = rf_strdup(self->name);
         task->state = RF_TASK_UNTOUCHED;
+    }
+}
+
+static void clear_marks(const struct removal *self, const struct rf_fleet_node *leader)
+{
+    FOR_TASKS(task, self)
+    {
+        rf_autofree char *path = rf_fleet_state_path(&self->command.fleet, task->node->id, self->mark);
+        if (task->node == leader || json_object_get(leader->peers, task->node->id))
+            rf_remove_file(path, NULL);
     }
 }
 
@@ -254,6 +280,8 @@ static int replace_secrets(struct removal *self, rf_error **err)
         rf_autofree char *failure = task->request.action ? RF_STEAL(task->failure) : NULL;
         if (failure)
             rf_fleet_task_fail(task, "the key is gone, but replacing the secrets failed: %s", failure);
+        else if (task->request.action)
+            clear_marks(self, task->node);
     }
     return 0;
 }
@@ -266,6 +294,7 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
     if (code != RF_OK)
         return code;
     self.name = *self.command.arguments;
+    self.mark = rf_format("exposed-%s", self.name);
     if (strlen(self.name) > 32 || fnmatch("+([A-Za-z0-9._-])", self.name, FNM_EXTMATCH) != 0)
         return rf_say_usage(subcommand, "expected an account name from `node.admins`");
     if (rf_fleet_command_ask(&self.command, &error) < 0 || find_keys(&self, &error) < 0 ||

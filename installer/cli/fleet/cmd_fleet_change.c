@@ -23,7 +23,7 @@ static int roll_out(struct rf_fleet_command *command, const char *action, const 
     for (size_t i = 0; i < command->fleet.count; i++) {
         const struct rf_fleet_task *task = &command->batch.tasks[i];
         count += task->state == RF_TASK_UNTOUCHED;
-        if (task->failure)
+        if (task->state == RF_TASK_FAILED)
             fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
     }
     rf_autofree char *question = rf_format("Run %s on %zu node%s?", action, count, count == 1 ? "" : "s");
@@ -91,7 +91,8 @@ static int check_signer(const struct rf_fleet_batch *batch, rf_error **err)
 static void skip_without_backups(const struct rf_fleet_batch *batch)
 {
     for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
-        if (rf_fleet_row_is(task->node->row, "failed") || json_is_true(json_object_get(task->node->row, "backs_up")))
+        if (task->node->problem || rf_fleet_row_is(task->node->row, "failed") ||
+            json_is_true(json_object_get(task->node->row, "backs_up")))
             continue;
         rf_fleet_task_fail(task, "it has no backups, because its stored profile has no `backup` section");
         task->state = RF_TASK_SKIPPED;

@@ -46,7 +46,7 @@ static int add_month(struct rf_fleet_command *command, rf_error **err)
     for (size_t i = 0; i < command->fleet.count; i++) {
         const struct rf_fleet_task *task = &command->batch.tasks[i];
         rf_autojson json_t *events = task->failure ? NULL : json_loads(task->output, 0, NULL);
-        failed += !json_is_array(events);
+        failed += !json_is_array(events) && !task->node->tolerated;
         json_object_set_new(task->node->row, "month",
                             json_is_array(events) ? rf_fleet_month(events, command->options.month)
                                                   : json_pack("{s:s}", "error", task->failure ?: "unreadable events"));

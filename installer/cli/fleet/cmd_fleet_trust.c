@@ -42,7 +42,7 @@ static bool is_wanted(const struct rf_fleet_command *command, const struct rf_fl
     for (char **id = command->arguments; *id; id++)
         if (strcmp(*id, node->id) == 0)
             return true;
-    return !*command->arguments && !rf_fleet_is_trusted(command->fleet.directory, node->id);
+    return !*command->arguments && !node->unlisted && !rf_fleet_is_trusted(command->fleet.directory, node->id);
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -62,6 +62,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
             is_wanted(&command, &command.fleet.nodes[i]) ? trust(&command, &command.fleet.nodes[i], &error) : RF_OK;
         code = own < 0 ? rf_say_error(error) : own ?: code;
     }
+    if (code == RF_OK && !*command.arguments)
+        puts("Every node has a host key in known_hosts.");
     return code;
 }
 
