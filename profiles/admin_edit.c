@@ -67,6 +67,23 @@ static char *cut(const char *text, const char *start, char last, const json_t *e
     return NULL;
 }
 
+/* From a flow collection, with the comma after or before it. */
+static char *cut_item(const char *text, const char *start, char last, const json_t *expected)
+{
+    const char *before = back_over(text, start, SPACE);
+    return cut(text, start, ',', expected)
+               ?: cut(text, before > text && before[-1] == ',' ? before - 1 : start, last, expected);
+}
+
+/* JSON has no key without a value. */
+static char *cut_key(const char *text, const rf_node *admins, const json_t *emptied)
+{
+    const char *start = position_of(text, &(rf_node){.line = admins->key_line, .column = admins->key_column});
+    rf_autojson json_t *expected = json_deep_copy(emptied);
+    json_object_del(json_object_get(expected, "node"), "admins");
+    return cut_item(text, start, ']', expected);
+}
+
 char *rf_admin_delete(const char *text, const rf_node *root, const rf_node *entry)
 {
     const rf_node *admins = admins_of(root);
@@ -81,6 +98,6 @@ char *rf_admin_delete(const char *text, const rf_node *root, const rf_node *entr
     if (*before == '-')
         return cut(text, back_over(text, before, " "), '\n', expected);
     if (admins->count == 1)
-        return cut(text, position_of(text, admins), ']', expected);
-    return cut(text, start, ',', expected) ?: cut(text, *before == ',' ? before : start, '}', expected);
+        return cut_key(text, admins, expected) ?: cut(text, position_of(text, admins), ']', expected);
+    return cut_item(text, start, '}', expected);
 }

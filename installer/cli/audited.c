@@ -41,10 +41,13 @@ static bool takes_secret(const struct rf_subcommand *command)
     return fnmatch("@(* login|cluster join)", command->name, FNM_EXTMATCH) == 0;
 }
 
-/* Pasted in place of its file's name. */
-static bool is_secret(const char *word)
+/* Pasted in place of its file's name, or in the options of another program, such as restic. */
+static bool is_secret(const char *word, const char *previous)
 {
-    return strstr(word, "RICHTFEST-TICKET-") || strstr(word, "AGE-SECRET-KEY-") || strchr(word, '\n');
+    if (fnmatch("*@(passw|secret|token)*=*", word, FNM_EXTMATCH | FNM_CASEFOLD) == 0 && !strstr(word, "://"))
+        return true;
+    return fnmatch("--*passw*([!=])", previous, FNM_EXTMATCH) == 0 || strstr(word, "RICHTFEST-TICKET-") ||
+           strstr(word, "AGE-SECRET-KEY-") || strchr(word, '\n');
 }
 
 static const char *url_in(const char *word)
@@ -60,7 +63,7 @@ static char *command_line(const struct rf_subcommand *command, int argc, char **
 {
     char *line = rf_format("richtfest %s", command->name);
     for (int i = 1; i < argc; i++) {
-        if (is_secret(argv[i])) {
+        if (is_secret(argv[i], argv[i - 1])) {
             rf_append(&line, " (hidden)");
             continue;
         }

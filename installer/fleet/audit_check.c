@@ -56,8 +56,7 @@ static char *finding(const struct rf_audit_check *check)
 {
     const struct rf_audit_chain *chain = &check->chain;
     const json_int_t removed = recorded(check, "bytes") - (json_int_t)check->found;
-    rf_autofree char *gaps =
-        rf_audit_chain_gaps(chain, check->record ? json_object_get(check->record, "gaps") : chain->acknowledged);
+    rf_autofree char *gaps = rf_audit_chain_gaps(chain, json_object_get(check->record, "gaps"));
     rf_autofree char *text =
         gaps ? rf_format("; entries of its audit log before number %s are missing or altered", gaps) : NULL;
     if (check->found && removed > 0 && removed <= RF_AUDIT_ROTATE_BYTES &&
@@ -88,6 +87,8 @@ char *rf_audit_check_finish(struct rf_audit_check *check, const struct rf_fleet 
         rf_fleet_task_fail(task, "cannot write %s", path);
     else if (found)
         return rf_format("acknowledged: %s", found);
+    else if (!check->record)
+        return rf_strdup("this is the first check from this directory, so an earlier rewrite cannot be ruled out");
     else if (rotated_past(check) && check->chain.start.number > recorded(check, "number") + 1)
         return rf_format(
             "its audit log was rotated, so entries %lld to %lld are unseen and a rewrite cannot be ruled out",

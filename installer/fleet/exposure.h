@@ -19,3 +19,7 @@ bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *finge
 
 /* Whether the node itself reports such a key. */
 bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, const char *name);
+
+/* Texts about what may be left of an admin's access besides `keys`: keys that belong to no admin, and the old backup
+ * password. The caller owns the array. */
+json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys);

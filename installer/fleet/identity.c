@@ -96,7 +96,7 @@ char *rf_fleet_sign(const struct rf_fleet *fleet, const char *list, rf_error **e
     if (file)
         return rf_signers_sign(&rf_signed_request, file, list, err);
     if (!held) {
-        rf_fail(err, RF_USAGE, "neither the SSH agent nor ~/.ssh has an admin's key; name one with --identity");
+        rf_fail(err, RF_USAGE, "no admin's key is in the SSH agent, or beside its .pub file; name one with --identity");
         return NULL;
     }
     rf_autotemporary char *public = rf_format("%s/.identity.%d.pub", fleet->directory, (int)getpid());

@@ -37,6 +37,8 @@ static bool matches(const struct rf_fleet *fleet, const struct rf_fleet_node *no
     const char *relative = node->file + strlen(fleet->directory) + 1, *name = strrchr(node->file, '/') + 1;
     rf_autofree char *stem = rf_format("%.*s", (int)((strrchr(name, '.') ?: strchr(name, '\0')) - name), name);
     const char *const names[] = {node->id, name, stem, relative};
+    if (*glob == '/')
+        return fnmatch(glob + 1, relative, FNM_EXTMATCH | FNM_LEADING_DIR) == 0;
     const bool negated = strncmp(glob, "!(", 2) == 0;
     for (size_t i = 0; i < RF_COUNT(names); i++)
         if ((fnmatch(glob, names[i], FNM_EXTMATCH) == 0) != negated)
@@ -49,12 +51,22 @@ static bool matches(const struct rf_fleet *fleet, const struct rf_fleet_node *no
     return negated;
 }
 
+/* A shell completes "customers/bakery/". The result starts with a slash then, and is only for paths. */
+static char *relative_glob(const struct rf_fleet *fleet, const char *word)
+{
+    const size_t skipped = strlen(fleet->directory);
+    const bool whole = strncmp(word, fleet->directory, skipped) == 0 && word[skipped] == '/';
+    const char *rest = whole ? word + skipped + 1 : word;
+    return rf_format("%s%s%s", whole ? "/" : "", rest, word[strlen(word) - 1] == '/' ? "*" : "");
+}
+
 static int mark(const struct rf_fleet *fleet, const struct rf_argv *globs, bool *marks, rf_error **err)
 {
     for (size_t k = 0; k < globs->count; k++) {
         bool found = false;
+        rf_autofree char *glob = relative_glob(fleet, globs->words[k]);
         for (size_t i = 0; i < fleet->count; i++)
-            if (matches(fleet, &fleet->nodes[i], globs->words[k]))
+            if (matches(fleet, &fleet->nodes[i], glob))
                 found = marks[i] = true;
         if (!found)
             return rf_fail(err, RF_USAGE, "no node or file in %s matches '%s'", fleet->directory, globs->words[k]);

@@ -200,6 +200,8 @@ int rf_fleet_job_work(const char *id, rf_error **err)
     if (rf_read_file(path, RESULT_MAX, &line, NULL, err) < 0 || rf_fleet_request_parse(line, &request, err) < 0)
         return -1;
     int code = perform(&request);
+    if (code == RF_OK && request.action->applies)
+        code = execute(RF_ARGV("richtfest", "apply", "--node"));
     if (code == RF_OK && request.action->switches)
         code = reboot_if_switched();
     rf_autofree char *message = rf_format("fleet %s failed with exit status %d", request.action->name, code);

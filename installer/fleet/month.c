@@ -13,7 +13,7 @@ enum { INCIDENTS_MAX = 500 };
 static const struct {
     const char *key, *step, *state;
 } counters[] = {{"backups", "backup/*", "done"},
-                {"backups_failed", "backup/*", "failed"},
+                {"backups_failed", "backup@(/+([!/])|-node)", "failed"},
                 {"tests", "backup-test/*", "done"},
                 {"tests_failed", "backup-test/*", "failed"},
                 {"updates", "update", "done"}};
@@ -69,8 +69,9 @@ json_t *rf_fleet_month(const json_t *events, const char *month)
     for (size_t k = 0; k < RF_COUNT(counters); k++) {
         json_int_t count = 0;
         for (size_t i = 0; i < json_array_size(events); i++)
-            count += matches(json_array_get(events, i), month, counters[k].state) &&
-                     fnmatch(counters[k].step, text_of(json_array_get(events, i), "step"), FNM_PATHNAME) == 0;
+            count +=
+                matches(json_array_get(events, i), month, counters[k].state) &&
+                fnmatch(counters[k].step, text_of(json_array_get(events, i), "step"), FNM_PATHNAME | FNM_EXTMATCH) == 0;
         json_object_set_new(report, counters[k].key, json_integer(count));
     }
     return report;

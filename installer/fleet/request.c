@@ -21,7 +21,7 @@ static const struct rf_fleet_action actions[] = {
     {"backup", .words = {"backup", "run"}},
     {"deploy", {"root", "deploy"}, .payload = RF_PAYLOAD_ISO},
     {"deploy-reboot", {"root", "deploy"}, RF_PAYLOAD_ISO, .switches = true},
-    {"revoke", {"admin", "revoke", "--yes", "--"}, .payload = RF_PAYLOAD_NAME},
+    {"revoke", {"admin", "revoke", "--yes", "--"}, RF_PAYLOAD_NAME, .applies = true},
     {"audit", .words = {"audit", "--raw"}},
     {"events", .words = {"events", "--json", "--limit=10000"}},
 };

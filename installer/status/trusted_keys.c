@@ -164,7 +164,17 @@ static void search_account(const struct search *search, const struct passwd *use
     }
 }
 
-/* Returns the keys of the locked accounts, which tell whose a key elsewhere is. */
+static void read_former_keys(const struct search *search)
+{
+    rf_autofree char *directory = rf_node_path(search->model, RF_FORMER_KEYS_DIR);
+    rf_autodir DIR *entries = opendir(directory);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        rf_autofree char *path = rf_format(RF_FORMER_KEYS_DIR "/%s", entry->d_name);
+        read_keys(search, path, entry->d_name);
+    }
+}
+
+/* Returns the keys of locked accounts and earlier profiles, which tell whose a key elsewhere is. */
 static json_t *search_accounts(struct search *search)
 {
     rf_autofree char *path = rf_node_path(search->model, "/etc/passwd"),
@@ -186,6 +196,7 @@ static json_t *search_accounts(struct search *search)
         if (json_object_get(former, name) && !json_object_get(locked, name))
             add_fingerprint(search->keys, "password", name, open);
     }
+    read_former_keys(&disabled);
     return disabled.keys;
 }
 

@@ -153,6 +153,21 @@ static int leave_group(struct rf_step_env *env, const struct rf_node_admin *admi
     return rf_run_argv(env->runner, RF_ARGV("gpasswd", "--delete", admin->asked->name, group), err);
 }
 
+/* A full disk must not keep a key valid, so this cannot fail. */
+static void remember_keys(const struct rf_node_admin *admin)
+{
+    rf_autofree char *directory = rf_node_path(admin->node, RF_FORMER_KEYS_DIR), *installed = keys_path(admin);
+    rf_autofree char *path = rf_format("%s/%s", directory, admin->asked->name), *known = NULL, *keys = NULL;
+    if (rf_read_file(installed, TEXT_MAX, &keys, NULL, NULL) < 0 ||
+        (rf_exists(path) && rf_read_file(path, 16 * TEXT_MAX, &known, NULL, NULL) < 0))
+        return;
+    for (char *rest = keys, *line; (line = strsep(&rest, "\n"));)
+        if (*line != '#' && !strstr(known ?: "", line))
+            rf_append(&known, "%s\n", line);
+    if (known && rf_make_dirs(directory, 0700, NULL) == 0)
+        rf_write_file(path, known, strlen(known), 0600, NULL);
+}
+
 /* The name may now be another person's, or the former credentials may have been stolen. Without a password, the step
  * rf_step_admin_password delivers a new one. */
 static int unlock_account(struct rf_step_env *env, const struct rf_node_admin *admin, rf_error **err)
@@ -172,6 +187,7 @@ static int admin_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     const char *name = admin->asked->name;
     rf_autofree char *path = keys_path(admin), *keys = rf_admin_keys(admin->asked);
     rf_autofree char *directory = rf_node_path(admin->node, "%s", RF_SSH_KEYS_DIR);
+    remember_keys(admin);
     if (rf_make_dirs(directory, 0755, err) < 0 || rf_write_file(path, keys, strlen(keys), 0644, err) < 0)
         return -1;
     if (!account_exists(admin) &&
@@ -275,6 +291,7 @@ static int old_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         rf_autofree char *mark = revoked_path(arg, held);
         if (rf_remove_file(mark, err) < 0)
             return -1;
+        remember_keys(&admin);
         if (unlink(path) < 0)
             return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", path);
     }

@@ -5,12 +5,15 @@
  */
 #pragma once
 
+#include "base/core/paths.h"
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 
 /* Where sshd looks for an admin's keys: owned by root, replaced as a whole, so that a key removed from the profile is gone. What
  * an admin keeps in ~/.ssh/authorized_keys is not touched. */
 #define RF_SSH_KEYS_DIR "/etc/ssh/authorized_keys.d"
+/* By name, the keys that earlier profiles gave an admin, so that copies can be recognized. */
+#define RF_FORMER_KEYS_DIR RF_STATE_DIR "/former-keys"
 #define RF_SSHD_CONFIG "/etc/ssh/sshd_config.d/10-richtfest.conf"
 
 /* Pure; the caller frees them. The image may ship the first one as RF_SSHD_CONFIG. */

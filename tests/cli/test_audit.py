@@ -80,7 +80,8 @@ def test_the_chain_continues_after_a_rotation(node):
 
 @pytest.mark.parametrize("line", ["mail login SECRET", "user add x --password=SECRET", "user reset x SECRET",
                                   "directory login SECRET", "cluster join SECRET",
-                                  "guest start RICHTFEST-TICKET-1.SECRET"])
+                                  "guest start RICHTFEST-TICKET-1.SECRET",
+                                  "backup restic -- --password-command SECRET -o s3.secret=SECRET"])
 def test_refused_arguments_are_not_logged(node, line):
     assert node(*line.split()).returncode
     assert entries(node)[0]["message"].split()[1:3] == line.split()[:2] and "SECRET" not in json.dumps(entries(node))

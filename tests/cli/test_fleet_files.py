@@ -30,6 +30,7 @@ def test_every_profile_is_read_or_named(fleet):
     assert fleet.rows("audit", "--only=e*")["e.yaml.txt"]["result"] == "skipped"
     (fleet.directory / "e.yaml.txt").unlink()
     assert list(fleet.rows("status", "--only=north/bakery", "--only=c")) == ["b", "c"]
+    assert list(fleet.rows("status", "--only=north/bakery/", f"--only={fleet.directory}/a.yaml")) == ["a", "b"]
     assert list(fleet.rows("status", "--except=north", "--except=D")) == ["a", "c"]
     assert list(fleet.rows("status", "--only=!(b|typo)")) == ["a", "c", "d"]
     assert "matches 'x'" in fleet.run("status", "--except=x", status=64).stderr
@@ -137,6 +138,7 @@ def test_deleting_an_admin_keeps_the_rest_of_the_file(fleet, text):
     assert "bernd" in shared.read_text()
     assert "cannot tell" in fleet.rows("remove-admin", "bernd", "--yes", status=3)["b"]["message"]
     assert shared.read_bytes().decode() == text[:text.index("<")] + text[text.index(">") + 1:]
+    assert own.read_text().endswith("b.example}\n")
     assert "bernd" not in own.read_text() + unused.read_text() and run("check", own).returncode == 0
 
 
@@ -152,6 +154,8 @@ def test_the_customers_report(fleet):
     fleet.add("a")
     fleet.answer("a", "events", [json.dumps([{"time": "2990-01-02", "step": f"s/{number}", "state": "failed",
                                               "message": "useradd: raw"} for number in range(507)])])
-    page = fleet.run("status", "--html", "--month=2990-01", "--language=de", "--customer=Brot & Co").stdout
+    page = fleet.run("status", "--html", "--month=2990-01", "--language=de", "--only=a",
+                     "--customer=Brot & Co").stdout
     assert "Kunde: Brot &amp; Co" in page and "noch nicht begonnen" in page and "<td>7</td>" in page
     assert "useradd" not in page
+    fleet.run("status", "--html", "--customer=Brot", status=64)

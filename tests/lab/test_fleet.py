@@ -203,6 +203,10 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     (fleet.station.directory / ".fleet/bernd.former-admin").unlink()
     fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "anna", 3, spare)
     assert remove(3)["exposure"] == ["it is in /home/anna/.ssh/authorized_keys"]
+    (fleet.station.directory / ".fleet/bernd.former-admin").unlink()
+    unknown = Key(fleet.folder, "unknown").public
+    fleet.ssh("cat >.ssh/authorized_keys", "anna", 3, f"{fleet.keys['bernd'].public}\n{unknown}\n")
+    assert fingerprint(unknown) in remove(3)["warnings"][0]
     fleet.ssh("rm .ssh/authorized_keys", "anna", 3)
     assert [remove()["result"], remove()["result"]] == ["done", "unchanged"]  # he could have read the new secrets
     node.run("usermod", "--expiredate=", "bernd")
@@ -439,6 +443,19 @@ def test_a_node_of_the_last_release_appears(fleet):
     assert (row["state"], row["release"], row["drift"], row["admins"]) == ("unhealthy", "0.1.0", None, None)
     assert "disk" in row["problems"][0]["message"]  # a container has no disks
     assert "upgrade it" in fleet.station.rows("plan", status=3)["n4"]["message"]
+
+
+@pytest.mark.slow
+def test_a_node_of_release_0_2_loses_the_admin_but_cannot_vouch(fleet):
+    released = str(RELEASE_PROGRAM).replace("cb1405d8", "da8cf7a7")
+    if not os.path.exists(released):
+        pytest.skip("tests/compat/build_release.sh da8cf7a7 all has not run")
+    fleet.install(7, released)
+    fleet.share(zone="Asia/Tokyo")
+    assert "node.timezone: UTC -> Asia/Tokyo" in fleet.station.run("apply", *YES, "--only=n7").stdout
+    assert "upgrade" in fleet.station.rows("remove-admin", "bernd", *YES, "--only=n7", status=3)["n7"]["message"]
+    assert fleet.ssh("true", "bernd", 7).returncode == 255
+    assert "fleet apply" in fleet.station.run("audit", "--only=n7").stdout
 
 
 @pytest.mark.parametrize("files", [(5, 6), (5,)], ids=["a file each", "one file"])

@@ -52,7 +52,7 @@ def test_a_node_is_updated_and_upgraded_from_the_workstation(lab, managed, built
     before = roots(node)
     assert not before["on_trial"]
 
-    assert "the ISO has no signature" in station.run("deploy", built_iso, *PATIENT, status=3).stdout
+    assert "has no valid signature" in station.run("deploy", built_iso, *PATIENT, status=3).stdout
     assert len(roots(node)["roots"]) == len(before["roots"])
     signed, now = lab.path("signed.iso"), int(time.time())
     subprocess.run([program, "image", "build", "--recipe=debian", "--no-refresh", "--cache", host.CACHE, "--sign",

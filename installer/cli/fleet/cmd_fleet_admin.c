@@ -263,6 +263,13 @@ static void clear_marks(const struct removal *self, const struct rf_fleet_node *
     }
 }
 
+static void ask_revoked(void *data, size_t index)
+{
+    const struct rf_fleet_batch *batch = data;
+    if (batch->tasks[index].request.action)
+        rf_fleet_ask(batch->fleet, batch->tasks[index].node);
+}
+
 static int replace_secrets(struct removal *self, rf_error **err)
 {
     FOR_TASKS(task, self)
@@ -272,6 +279,7 @@ static int replace_secrets(struct removal *self, rf_error **err)
     }
     if (rf_fleet_command_change_all(&self->command, "revoke", err) < 0)
         return -1;
+    rf_fleet_parallel(&self->command.fleet, self->command.fleet.count, ask_revoked, &self->command.batch);
     FOR_TASKS(task, self)
     {
         if (task->failure || !follows_leader(task->node))
@@ -284,6 +292,18 @@ static int replace_secrets(struct removal *self, rf_error **err)
             clear_marks(self, task->node);
     }
     return 0;
+}
+
+static void warn_of_leftovers(const struct removal *self)
+{
+    FOR_TASKS(task, self)
+    {
+        json_t *texts = rf_fleet_leftovers(task->node, self->keys);
+        for (size_t i = 0; i < json_array_size(texts); i++)
+            fprintf(stderr, "richtfest: warning: %s: %s\n", task->node->id,
+                    json_string_value(json_array_get(texts, i)));
+        json_object_set_new(json_object_get(self->details, task->node->id), "warnings", texts);
+    }
 }
 
 static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
@@ -307,6 +327,7 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
     if (!self.command.options.replace_secrets)
         fprintf(stderr, "This does not replace the passwords and VPN keys that %s knew; --replace-secrets does.\n",
                 self.name);
+    warn_of_leftovers(&self);
     rf_fleet_say_left_out(&self.command.fleet);
     return rf_fleet_command_end(&self.command, self.details);
 }

@@ -29,8 +29,8 @@ static const char *option_mistake(const struct rf_fleet_options *options)
         return "--month requires --html or --json";
     if (options->language && strcmp(options->language, "en") != 0 && strcmp(options->language, "de") != 0)
         return "--language needs en or de";
-    if (options->customer && !options->html)
-        return "--customer requires --html";
+    if (options->customer && (!options->html || !options->only.count))
+        return "--customer requires --html and --only";
     return NULL;
 }
 
@@ -100,6 +100,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_autofree char *text =
         options->html ? rf_fleet_html(rows, &page) : (options->json ? rf_json_text : rf_fleet_text)(rows);
     fputs(text, stdout);
+    for (size_t i = 0; options->customer && i < json_array_size(rows); i++)
+        fprintf(stderr, "The report includes %s.\n", rf_json_string(json_array_get(rows, i), "node"));
     if (options->keys.count && !options->html && !options->json)
         print_exposure(rows, command.fleet.count);
     const json_t *worst = json_array_get(rows, 0);

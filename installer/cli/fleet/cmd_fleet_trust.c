@@ -9,10 +9,10 @@
 #include <errno.h>
 #include <string.h>
 
-static const struct rf_option known[] = {
-    RF_FLEET_TEXT(fingerprint, "fingerprint", "SHA256:…", "record the key without asking if it has this fingerprint"),
-    RF_FLEET_SSH_OPTIONS,
-    {0}};
+static const struct rf_option known[] = {RF_FLEET_TEXT(fingerprint, "fingerprint", "FINGERPRINT",
+                                                       "record the key without asking if it has this fingerprint"),
+                                         RF_FLEET_SSH_OPTIONS,
+                                         {0}};
 
 /* Returns the exit status, or -1. */
 static int trust(const struct rf_fleet_command *command, const struct rf_fleet_node *node, rf_error **err)
@@ -112,7 +112,7 @@ const struct rf_subcommand rf_cmd_fleet_ssh = {
 
 const struct rf_subcommand rf_cmd_fleet_trust = {
     .name = "fleet trust",
-    .usage = "DIR [NODE…] [--fingerprint SHA256:…] [OPTION…]",
+    .usage = "DIR [NODE…] [--fingerprint FINGERPRINT] [OPTION…]",
     .summary = "record the nodes' SSH host keys in DIR/known_hosts",
     .options = known,
     .help = "Without NODE, it asks about each node that has no key there.\nExit status 2: a key was not confirmed.\n",
