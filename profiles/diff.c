@@ -50,11 +50,29 @@ static void add_leaf(json_t *leaves, const char *id, const char *key, const char
     json_object_set_new(leaves, id, json_pack("{s:s,s:s}", "key", key, "value", value));
 }
 
+/* The id is the same for any order of the same values. */
+static void add_order(const rf_node *list, const char *path, json_t *leaves)
+{
+    rf_autojson json_t *values = json_object();
+    rf_autofree char *order = NULL;
+    for (size_t i = 0, length = 0; i < list->count; i++) {
+        if (list->children[i].kind != RF_NODE_TEXT)
+            return;
+        rf_autofree char *value = rf_printable(masked(path, list->children[i].text));
+        rf_append_at(&order, &length, "%s%s", i ? ", " : "", value);
+        json_object_set(values, list->children[i].text, json_true());
+    }
+    rf_autofree char *sorted = json_dumps(values, JSON_SORT_KEYS), *id = rf_format("%s %s", path, sorted);
+    json_object_set_new(leaves, id, json_pack("{s:s,s:s,s:b}", "key", path, "value", order, "order", true));
+}
+
 /* A list's entries are matched by name or value, so that removing one does not change all later ones. */
 static void flatten(const rf_node *node, const char *path, json_t *leaves)
 {
     if (!node->count && !rf_node_empty(node))
         add_leaf(leaves, path, path, node->kind == RF_NODE_TEXT ? node->text : "(empty)");
+    if (node->kind == RF_NODE_LIST && node->count > 1)
+        add_order(node, path, leaves);
     for (size_t i = 0; i < node->count; i++) {
         const rf_node *child = &node->children[i], *name = rf_node_child(child, "name") ?: rf_node_child(child, "id");
         const bool item = !child->key && child->kind == RF_NODE_TEXT;
@@ -81,7 +99,7 @@ json_t *rf_profile_diff(const rf_node *before, const rf_node *after)
     for (void *at = json_object_iter(all); at; at = json_object_iter_next(all, at)) {
         const char *id = json_object_iter_key(at), *key = rf_json_string(json_object_iter_value(at), "key");
         const json_t *was = json_object_get(old, id), *is = json_object_get(now, id);
-        if (!json_equal(was, is))
+        if (!json_equal(was, is) && ((was && is) || !json_object_get(was ?: is, "order")))
             json_array_append_new(
                 changes, json_pack("{s:s,s:o,s:o}", "key", key, "old", shown(key, was), "new", shown(key, is)));
     }

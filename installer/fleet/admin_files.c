@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/printable.h"
 #include "installer/status/trusted_keys.h"
+#include "postinstall/host/admins.h"
 #include "profiles/admin_edit.h"
 #include "profiles/yaml/yaml.h"
 
@@ -14,15 +15,22 @@
 
 enum { RECORD_MAX = 16 << 20 };
 
-/* Without a name, those of all admins. */
-static void collect(json_t *keys, const json_t *listed, const char *name, const json_t *except)
+/* Without a name, those of all admins. An account may also admit a colleague, so `assigned` keys count only if a
+ * profile has given them to this admin. */
+static void collect(json_t *keys, const json_t *listed, const char *name, const json_t *assigned)
 {
     for (size_t i = 0; i < json_array_size(listed); i++) {
-        const char *owner = rf_json_string(json_array_get(listed, i), "name"),
-                   *key = rf_json_string(json_array_get(listed, i), "key");
-        if (owner && key && strncmp(key, "SHA256:", strlen("SHA256:")) == 0 && (!name || strcmp(owner, name) == 0) &&
-            !json_object_get(except, key))
+        const json_t *entry = json_array_get(listed, i);
+        const char *owner = rf_json_string(entry, "name"), *key = rf_json_string(entry, "key") ?: "";
+        const char *where = rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN;
+        if (!owner || (name && strcmp(owner, name) != 0) || strncmp(key, "SHA256:", strlen("SHA256:")) != 0)
+            continue;
+        if (!json_object_get(assigned, key) || strcmp(where, RF_KEY_OF_ADMIN) == 0 || strstr(where, RF_SSH_KEYS_DIR) ||
+            strstr(where, RF_FORMER_KEYS_DIR))
             json_object_set(keys, key, json_true());
+        else if (!json_object_get(keys, key))
+            fprintf(stderr, "richtfest: warning: %s also opened the account %s, but is taken for another admin's key\n",
+                    key, name);
     }
 }
 
@@ -44,7 +52,7 @@ json_t *rf_fleet_admin_keys(const struct rf_fleet *fleet, const char *name)
 {
     rf_autofree char *path = rf_fleet_state_path(fleet, name, RECORD);
     json_t *keys = in_profiles(fleet, name);
-    rf_autojson json_t *assigned = in_profiles(fleet, NULL); /* the admin's ~/.ssh may hold a colleague's key */
+    rf_autojson json_t *assigned = in_profiles(fleet, NULL);
     json_object_update_new(keys, rf_json_load(path, RECORD_MAX, NULL));
     for (size_t i = 0; i < fleet->count; i++) {
         collect(keys, json_object_get(fleet->nodes[i].row, "admins"), name, NULL);

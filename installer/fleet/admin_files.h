@@ -11,7 +11,7 @@ json_t *rf_fleet_admin_keys(const struct rf_fleet *fleet, const char *name);
  * nodes' `keys` again. Names each file on standard error, with a warning if it cannot be edited. */
 int rf_fleet_admin_delete(struct rf_fleet *fleet, const char *name, const json_t *keys, rf_error **err);
 
-/* Whether a profile gives that key to the admin. */
+/* Whether a profile gives that key to the admin, or with a NULL name, to any. */
 bool rf_fleet_admin_owns(const struct rf_fleet *fleet, const char *name, const char *key);
 
 /* Prints each key and its nodes on standard error, because two people may have one name. */

@@ -56,8 +56,8 @@ static char *split_authority(char *text, bool by_colon)
     return end;
 }
 
-/* One spelling for each repository; NULL for a path on the node itself. */
-static char *repository_id(const char *repository)
+/* One spelling for each repository or URL; NULL for a path on the node itself. */
+static char *location_id(const char *repository)
 {
     if (!repository || *repository == '/' || !strchr(repository, ':'))
         return NULL;
@@ -76,13 +76,13 @@ void rf_conflicts_add(struct rf_conflicts *conflicts, const rf_profile *profile,
 {
     static const char readable[] = "each customer's node could read or prune the other's backups";
     const bool drill = profile->backup.read_only; /* it reads another node's repository on purpose */
-    rf_autofree char *first = repository_id(drill ? NULL : profile->backup.repository);
-    rf_autofree char *copy = repository_id(drill ? NULL : profile->backup.copy.repository);
+    rf_autofree char *first = location_id(drill ? NULL : profile->backup.repository);
+    rf_autofree char *copy = location_id(drill ? NULL : profile->backup.copy.repository);
+    rf_autofree char *heartbeat = location_id(profile->monitoring.heartbeat);
     const struct setting settings[] = {
         {"node.id", profile->node.id, profile->file, "`richtfest fleet` can manage neither node"},
         {"node.hostname", profile->node.hostname, profile->node.id, "only one of the nodes can be reached"},
-        {"monitoring.heartbeat", profile->monitoring.heartbeat, profile->node.id,
-         "one node's calls hide that the other is down"},
+        {"monitoring.heartbeat", heartbeat, profile->node.id, "one node's calls hide that the other is down"},
         {"backup.repository", first, rf_profile_identity(profile), readable},
         {"backup.copy.repository", copy, rf_profile_identity(profile), readable}};
     if (!conflicts->seen)

@@ -29,9 +29,11 @@ static void add_places(json_t *reasons, const char *prefix, const json_t *listed
 {
     for (size_t i = 0; i < json_array_size(listed); i++) {
         const json_t *entry = json_array_get(listed, i);
+        const char *where = rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN;
+        rf_autofree char *admin = rf_format(RF_KEY_OF_ADMIN "[%s]", rf_json_string(entry, "name") ?: "");
         if (json_object_get(keys, rf_json_string(entry, "key")) ||
             (name && strcmp(rf_json_string(entry, "name") ?: "", name) == 0))
-            add(reasons, prefix, rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN);
+            add(reasons, prefix, strcmp(where, RF_KEY_OF_ADMIN) == 0 ? admin : where);
     }
 }
 

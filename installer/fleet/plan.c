@@ -2,6 +2,7 @@
 #include "installer/fleet/plan.h"
 
 #include "base/core/printable.h"
+#include "installer/fleet/exposure.h"
 #include "profiles/diff.h"
 #include "profiles/yaml/yaml.h"
 
@@ -74,6 +75,10 @@ static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
         rf_autofree char *line = rf_profile_change_text(json_array_get(changes, i));
         fprintf(out, "\n  %s", line);
     }
+    for (size_t i = 0; i < task->source->node.admins_count; i++)
+        if (rf_fleet_former_admin(task->node, task->source->node.admins[i].name))
+            fprintf(out, "\n  WARNING: this brings back %s, who was removed earlier.",
+                    task->source->node.admins[i].name);
     rf_autofree char *worded = rf_replace(steps, "Nothing to do.", "The profile is stored; no further step is needed.");
     rf_autofree char *indented = rf_replace(worded, "\n", "\n  "); /* so that it cannot pose as another node's plan */
     fprintf(out, "\n  %s\n\n", indented);

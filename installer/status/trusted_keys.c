@@ -214,6 +214,12 @@ static void search_sessions(const struct search *search)
         if (!key && json_object_get(former, name))
             doubt(search, name, why);
     }
+    for (void *at = json_object_iter(former); at; at = json_object_iter_next(former, at)) {
+        const char *name = json_object_iter_key(at);
+        rf_autofree char *linger = rf_node_path(search->model, "/var/lib/systemd/linger/%s", name);
+        rf_autofree char *where = rf_format("user services (end them with 'sudo loginctl disable-linger %s')", name);
+        add_fingerprint(search->keys, rf_exists(linger) ? "services" : NULL, name, where);
+    }
 }
 
 static void read_guest_record(const struct search *search, const struct rf_node_guest *guest, const char *file)

@@ -39,7 +39,8 @@ def test_every_profile_is_read_or_named(fleet):
 def test_customers_that_share_what_they_must_not(fleet):
     heartbeat = {"heartbeat": "https://ping.example/SECRET"}
     files = [fleet.add("a", backup={"repository": "s3:s3.example/b"}, monitoring=heartbeat),
-             fleet.add("b", backup={"repository": "s3:https://s3.example/b/"}), fleet.add("c", monitoring=heartbeat),
+             fleet.add("b", backup={"repository": "s3:https://s3.example/b/"}),
+             fleet.add("c", monitoring={"heartbeat": "https://PING.example/SECRET/"}),
              fleet.add("d", backup={"repository": "/mnt/b"}), fleet.add("e", backup={"repository": "/mnt/b"}),
              fleet.add("e", "florist.yaml")]
     for text in (run("check", *files).stderr, fleet.run("status", status=3).stderr):
@@ -88,7 +89,8 @@ def test_the_plan_shows_values_but_no_tokens(fleet):
     def profile(daily, secret):
         guest = {"name": "web", "recipe": "debian", "settings": {"api_token": secret}}
         return fleet.add("a", backup={"repository": "/mnt/b", "keep": {"daily": daily}}, guests=[guest],
-                         report={"url": f"https://hook.example/{secret}"})
+                         report={"url": f"https://hook.example/{secret}"},
+                         access={"ssh": {"from": sorted(["192.0.2.1", "192.0.2.2"], reverse=daily == 1)}})
 
     stored = json.loads(profile(14, "SECRET1").read_text())
     stored["backup"]["keep"]["yearly"] = 10
@@ -97,6 +99,7 @@ def test_the_plan_shows_values_but_no_tokens(fleet):
     profile(1, "SECRET2")
     text = fleet.run("plan").stdout
     assert "backup.keep.daily: 14 -> 1\n" in text and "would change: a" in text and "SECRET" not in text
+    assert "access.ssh.from: 192.0.2.1, 192.0.2.2 -> 192.0.2.2, 192.0.2.1" in text
     assert text.count("a hidden part differs") == 2 and "yearly: 10 -> 0 (default)" in text
 
 

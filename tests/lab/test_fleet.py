@@ -168,6 +168,7 @@ def test_removing_an_admin_names_the_nodes_where_the_key_may_work(fleet):
         station.run("apply", *YES, "--only=n2")
     fleet.nodes[2].run("userdel", "--force", "--remove", "bernd")
     assert station.results("remove-admin", "bernd", *YES, "--replace-secrets", "--only=n2") == {"n2": "done"}
+    assert station.results("remove-admin", "bernd", *YES, "--replace-secrets", "--again", "--only=n2") == {"n2": "done"}
 
 
 def test_a_key_outside_the_profile_is_found(fleet):
@@ -199,6 +200,9 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     node, spare = fleet.nodes[3], Key(fleet.folder, "laptop").public
     before = password()
     fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "bernd", 3, spare)
+    fleet.ssh("loginctl enable-linger", "bernd", 3).check_returncode()
+    # logind refuses callers from outside the container's cgroup.
+    node.run("systemd-run", "--wait", *remove(3)["exposure"][-1].split("'")[1].split())
     remove()
     (fleet.station.directory / ".fleet/bernd.former-admin").unlink()
     fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "anna", 3, spare)
@@ -212,8 +216,14 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     node.run("usermod", "--expiredate=", "bernd")
     node.run(*remove(3)["exposure"][-1].split("'")[1].split())
 
+    fleet.station.run("remove-admin", "bernd", *YES, "--key", fingerprint(fleet.key.public), status=1)
+    (fleet.station.directory / ".fleet/bernd.former-admin").unlink()
+    fleet.keys["support"] = fleet.keys["bernd"]
+    fleet.share(["anna", "support"])
+    assert remove(3)["exposure"] == ["the next apply would add it to node.admins[support]"]
+
     fleet.share()
-    fleet.station.run("apply", *YES)
+    assert "brings back bernd" in fleet.station.run("apply", *YES).stdout
     assert password().startswith("$") and password() != before
     assert fleet.station.rows("status", "--key", fingerprint(spare)) == {}
 

@@ -74,7 +74,7 @@ static struct secrets secrets_of(const struct removal *self, const struct rf_fle
     add_member(self, node, &secrets);
     for (void *at = json_object_iter(peers); at; at = json_object_iter_next(peers, at))
         add_member(self, rf_fleet_find(&self->command.fleet, json_object_iter_key(at)), &secrets);
-    secrets.replaced &= !secrets.outdated;
+    secrets.replaced &= !secrets.outdated && !self->command.options.again;
     return secrets;
 }
 
@@ -93,8 +93,14 @@ static int find_keys(struct removal *self, rf_error **err)
     if (!former && !json_object_size(self->keys))
         return rf_fail(err, RF_BAD_PROFILE, "no profile and no node that answered has an admin %s%s", self->name,
                        silent ?: "");
-    for (size_t i = 0; i < given->count; i++)
+    for (size_t i = 0; i < given->count; i++) {
+        if (!json_object_get(self->keys, given->words[i]) &&
+            rf_fleet_admin_owns(&self->command.fleet, NULL, given->words[i]))
+            return rf_fail(err, RF_BAD_PROFILE,
+                           "%s is another admin's key; if that is wrong, delete it from the profiles first",
+                           given->words[i]);
         json_object_set(self->keys, given->words[i], json_true());
+    }
     if (!json_object_size(self->keys))
         return rf_fail(err, RF_BAD_PROFILE,
                        "the keys of the former admin %s are no longer known; name them with --key%s", self->name,
@@ -250,6 +256,9 @@ static void request_secrets(const struct removal *self, struct rf_fleet_task *ta
         rf_free_secret(task->payload);
         task->payload = rf_strdup(self->name);
         task->state = RF_TASK_UNTOUCHED;
+    } else if (secrets.replaced) {
+        fprintf(stderr, "%s: its secrets were replaced earlier; if %s may have had access since, add --again\n",
+                task->node->id, self->name);
     }
 }
 
@@ -315,6 +324,8 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
         return code;
     self.name = *self.command.arguments;
     self.mark = rf_format("exposed-%s", self.name);
+    if (self.command.options.again && !self.command.options.replace_secrets)
+        return rf_say_usage(subcommand, "--again requires --replace-secrets");
     if (strlen(self.name) > 32 || fnmatch("+([A-Za-z0-9._-])", self.name, FNM_EXTMATCH) != 0)
         return rf_say_usage(subcommand, "expected an account name from `node.admins`");
     if (rf_fleet_command_ask(&self.command, &error) < 0 || find_keys(&self, &error) < 0 ||
@@ -334,13 +345,14 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
 
 static const struct rf_option known[] = {
     RF_FLEET_FLAG(replace_secrets, "replace-secrets", "also run `admin revoke`, which disconnects every VPN device"),
+    RF_FLEET_FLAG(again, "again", "replace the secrets even where an earlier run has"),
     RF_FLEET_LIST(keys, "key", "FINGERPRINT", "also look for this key of the admin; may be repeated"),
     RF_FLEET_CHANGE_OPTIONS,
     {0}};
 
 const struct rf_subcommand rf_cmd_fleet_remove_admin = {
     .name = "fleet remove-admin",
-    .usage = "DIR NAME [--replace-secrets] [--yes] [OPTION…]",
+    .usage = "DIR NAME [--replace-secrets [--again]] [--yes] [OPTION…]",
     .summary = "remove an admin from all profiles and nodes, and verify it",
     .options = known,
     .help = "Rolls out no other change of the profiles, and continues after a failure. Repeating it is safe.\n"

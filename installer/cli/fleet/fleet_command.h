@@ -9,7 +9,7 @@ struct rf_fleet_options {
     struct rf_argv only, except, keys;
     const char *user, *ssh_config, *identity, *timeout, *wait, *parallel, *read_timeout, *change_timeout;
     const char *month, *language, *customer, *fingerprint, *limit;
-    bool json, html, yes, reboot, acknowledge, replace_secrets;
+    bool json, html, yes, reboot, acknowledge, replace_secrets, again;
 };
 
 #define RF_FLEET_TEXT(...) RF_OPTION_TEXT(struct rf_fleet_options, __VA_ARGS__)
