@@ -73,6 +73,8 @@ void rf_fleet_admin_preview(const struct rf_fleet *fleet, const char *name, json
                 rf_append_at(&nodes, &length, " %s", fleet->nodes[i].id);
         }
         fprintf(stderr, "%s has the key %s%s%s\n", name, key, nodes ? " in the profiles of" : "", nodes ?: "");
+        if (!nodes && rf_fleet_admin_owns(fleet, NULL, key))
+            fprintf(stderr, "  Another admin has it now. If it never belonged to %s, add --not-key %s\n", name, key);
     }
 }
 

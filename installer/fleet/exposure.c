@@ -37,12 +37,41 @@ static void add_places(json_t *reasons, const char *prefix, const json_t *listed
     }
 }
 
+static void add_passwords(json_t *reasons, const json_t *readers, json_t *keys)
+{
+    for (size_t i = 0; i < json_array_size(readers); i++) {
+        const char *prefix = rf_json_string(json_array_get(readers, i), "prefix") ?: "";
+        for (void *at = json_object_iter(keys); at; at = json_object_iter_next(keys, at))
+            if (strncmp(json_object_iter_key(at), prefix, strlen(prefix)) == 0)
+                add(reasons, *prefix ? "it is among" : "it may be among",
+                    rf_json_string(json_array_get(readers, i), "where"));
+    }
+}
+
+static const char *former_owner(const struct rf_fleet_node *node, const json_t *keys)
+{
+    const json_t *disabled = json_object_get(node->trusted, "disabled");
+    for (size_t i = 0; i < json_array_size(disabled); i++) {
+        const char *name = rf_json_string(json_array_get(disabled, i), "name");
+        if (json_object_get(keys, rf_json_string(json_array_get(disabled, i), "key")) &&
+            rf_fleet_former_admin(node, name))
+            return name;
+    }
+    return NULL;
+}
+
+static void add_reported(json_t *reasons, const struct rf_fleet_node *node, const json_t *keys, const char *name)
+{
+    add_places(reasons, "it is in", json_object_get(node->trusted, "keys"), keys, name ?: former_owner(node, keys));
+    add_passwords(reasons, json_object_get(node->trusted, "readers"), (json_t *)keys);
+}
+
 json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, const char *name)
 {
     const json_t *listed = json_object_get(node->trusted, "keys"), *unknown = json_object_get(node->trusted, "unknown");
     json_t *reasons = json_array();
     add_places(reasons, "it is in", json_object_get(node->row, "admins"), keys, name);
-    add_places(reasons, "it is in", listed, keys, name);
+    add_reported(reasons, node, keys, name);
     if (rf_fleet_row_is(node->row, "failed"))
         add(reasons, "cannot tell:", rf_fleet_row_problem(node->row));
     else if (!json_is_true(json_object_get(node->row, "applied")))
@@ -92,7 +121,7 @@ bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *finge
 bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, const char *name)
 {
     rf_autojson json_t *reasons = json_array();
-    add_places(reasons, "", json_object_get(node->trusted, "keys"), keys, name);
+    add_reported(reasons, node, keys, name);
     return json_array_size(reasons);
 }
 

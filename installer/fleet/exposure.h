@@ -5,7 +5,7 @@
 #include "installer/fleet/inventory.h"
 
 /* The reasons as printable texts; none if the node vouches for the opposite. `keys` is {FINGERPRINT: true}. Any key of
- * the account `name` (optional) counts too. The caller owns the array. */
+ * the account `name` counts too; without one, that of the keys' former owner. The caller owns the array. */
 json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, const char *name);
 
 /* NULL unless the node reports this former admin; otherwise whether it has replaced its secrets since. Borrowed. */

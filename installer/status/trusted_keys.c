@@ -7,6 +7,7 @@
 #include "base/core/paths.h"
 #include "base/core/printable.h"
 #include "installer/run/actor.h"
+#include "installer/status/password_readers.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/host/admins.h"
@@ -268,6 +269,6 @@ json_t *rf_trusted_keys(const rf_node_model *model)
     json_t *members = json_array();
     for (size_t i = 0; model->cluster && i < model->cluster->members_count; i++)
         json_array_append_new(members, json_pack("{s:s}", "node", model->cluster->members[i].id));
-    return json_pack("{s:o,s:o,s:o,s:o,s:o}", "keys", search.keys, "disabled", disabled, "unknown", search.unknown,
-                     "former", rf_admins_former(model), "members", members);
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "keys", search.keys, "disabled", disabled, "unknown", search.unknown,
+                     "former", rf_admins_former(model), "members", members, "readers", rf_password_readers(model));
 }

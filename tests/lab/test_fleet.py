@@ -214,6 +214,8 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     fleet.ssh("rm .ssh/authorized_keys", "anna", 3)
     assert [remove()["result"], remove()["result"]] == ["done", "unchanged"]  # he could have read the new secrets
     node.run("usermod", "--expiredate=", "bernd")
+    assert "unlocked" in fleet.station.run("status", "--only=n3", "--key", fingerprint(fleet.keys["bernd"].public),
+                                           status=3).stdout
     node.run(*remove(3)["exposure"][-1].split("'")[1].split())
 
     fleet.station.run("remove-admin", "bernd", *YES, "--key", fingerprint(fleet.key.public), status=1)
@@ -221,11 +223,28 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     fleet.keys["support"] = fleet.keys["bernd"]
     fleet.share(["anna", "support"])
     assert remove(3)["exposure"] == ["the next apply would add it to node.admins[support]"]
+    fleet.station.run("remove-admin", "bernd", *YES, "--only=n3", "--not-key", fingerprint(fleet.keys["bernd"].public))
 
     fleet.share()
     assert "brings back bernd" in fleet.station.run("apply", *YES).stdout
     assert password().startswith("$") and password() != before
     assert fleet.station.rows("status", "--key", fingerprint(spare)) == {}
+
+
+def test_a_replaced_key_counts_while_it_decrypts_the_password(fleet):
+    def exposure():
+        rows = fleet.station.rows("status", "--only=n1", "--key", fingerprint(keys[0].public), status=None)
+        return " ".join(rows["n1"]["exposure"]) if rows else ""
+
+    keys = [Key(fleet.folder, name) for name in ("lost", "new")]
+    for fleet.keys["dora"] in keys:
+        fleet.share(["anna", "bernd", "dora"])
+        fleet.station.run("apply", *YES, "--only=n1")
+    assert "is among the recipients of the password of dora" in exposure()
+    fleet.nodes[1].run("rm", f"{STATE}/handover/admins/dora.age")
+    assert "may be among" in exposure()
+    fleet.nodes[1].run("richtfest", "apply", "--node")
+    assert not exposure()
 
 
 def test_polling_does_not_fill_the_audit_log(fleet):

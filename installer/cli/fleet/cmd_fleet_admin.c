@@ -101,6 +101,8 @@ static int find_keys(struct removal *self, rf_error **err)
                            given->words[i]);
         json_object_set(self->keys, given->words[i], json_true());
     }
+    for (size_t i = 0; i < self->command.options.not_keys.count; i++)
+        json_object_del(self->keys, self->command.options.not_keys.words[i]);
     if (!json_object_size(self->keys))
         return rf_fail(err, RF_BAD_PROFILE,
                        "the keys of the former admin %s are no longer known; name them with --key%s", self->name,
@@ -347,6 +349,8 @@ static const struct rf_option known[] = {
     RF_FLEET_FLAG(replace_secrets, "replace-secrets", "also run `admin revoke`, which disconnects every VPN device"),
     RF_FLEET_FLAG(again, "again", "replace the secrets even where an earlier run has"),
     RF_FLEET_LIST(keys, "key", "FINGERPRINT", "also look for this key of the admin; may be repeated"),
+    RF_FLEET_LIST(not_keys, "not-key", "FINGERPRINT",
+                  "ignore a key that the admin was given by mistake; may be repeated"),
     RF_FLEET_CHANGE_OPTIONS,
     {0}};
 

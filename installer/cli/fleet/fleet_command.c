@@ -156,4 +156,5 @@ void rf_fleet_command_close(struct rf_fleet_command *command)
     rf_argv_clear(&command->options.only);
     rf_argv_clear(&command->options.except);
     rf_argv_clear(&command->options.keys);
+    rf_argv_clear(&command->options.not_keys);
 }

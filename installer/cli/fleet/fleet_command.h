@@ -6,7 +6,7 @@
 #include "installer/fleet/task.h"
 
 struct rf_fleet_options {
-    struct rf_argv only, except, keys;
+    struct rf_argv only, except, keys, not_keys;
     const char *user, *ssh_config, *identity, *timeout, *wait, *parallel, *read_timeout, *change_timeout;
     const char *month, *language, *customer, *fingerprint, *limit;
     bool json, html, yes, reboot, acknowledge, replace_secrets, again;
