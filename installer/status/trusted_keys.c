@@ -165,13 +165,18 @@ static void search_account(const struct search *search, const struct passwd *use
     }
 }
 
-static void read_former_keys(const struct search *search)
+static void read_former_keys(const struct search *search, json_t *former)
 {
     rf_autofree char *directory = rf_node_path(search->model, RF_FORMER_KEYS_DIR);
     rf_autodir DIR *entries = opendir(directory);
     for (const struct dirent *entry; entries && (entry = readdir(entries));) {
         rf_autofree char *path = rf_format(RF_FORMER_KEYS_DIR "/%s", entry->d_name);
         read_keys(search, path, entry->d_name);
+    }
+    /* A deployment drops a locked account, but keeps its home. */
+    for (void *at = json_object_iter(former); at; at = json_object_iter_next(former, at)) {
+        rf_autofree char *path = rf_format("/home/%s/.ssh/authorized_keys", json_object_iter_key(at));
+        read_keys(search, path, json_object_iter_key(at));
     }
 }
 
@@ -197,7 +202,7 @@ static json_t *search_accounts(struct search *search)
         if (json_object_get(former, name) && !json_object_get(locked, name))
             add_fingerprint(search->keys, "password", name, open);
     }
-    read_former_keys(&disabled);
+    read_former_keys(&disabled, former);
     return disabled.keys;
 }
 

@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/host/login_hook.h"
+#include "postinstall/host/password_history.h"
 #include "postinstall/secrets/handover.h"
 
 #include <dirent.h>
@@ -24,6 +25,8 @@ enum { TEXT_MAX = 65536, PASSWORD_LENGTH = 20 };
 #define LOCKED_DAY "1"
 
 #define KEYS_MARK "# Written by richtfest from the profile.\n"
+
+#define RECIPIENT_MARK "# Receives passwords only: " /* a comment for sshd */
 
 #define ADMIN_GROUP "sudo"
 
@@ -45,6 +48,8 @@ char *rf_admin_keys(const struct rf_admin *admin)
     char *text = rf_strdup(KEYS_MARK);
     for (size_t i = 0; i < admin->ssh_keys_count; i++)
         rf_append(&text, "%s\n", admin->ssh_keys[i]);
+    for (size_t i = 0; i < admin->recipient_keys_count; i++)
+        rf_append(&text, RECIPIENT_MARK "%s\n", admin->recipient_keys[i]);
     return text;
 }
 
@@ -107,11 +112,8 @@ static bool group_has(const struct rf_node_admin *admin, const char *group)
 
 static bool password_set(const struct rf_node_admin *admin)
 {
-    rf_autofile FILE *file = open_etc(admin->node, "shadow");
-    for (struct spwd *entry; file && (entry = fgetspent(file));)
-        if (strcmp(entry->sp_namp, admin->asked->name) == 0)
-            return entry->sp_pwdp[strspn(entry->sp_pwdp, "!")] == '$'; /* with "!" before it a person has locked it */
-    return false;
+    const enum rf_password_origin origin = rf_password_origin(admin);
+    return origin != RF_PASSWORD_NONE && origin != RF_PASSWORD_RETIRED;
 }
 
 json_t *rf_admins_locked(const rf_node_model *model)
@@ -161,22 +163,27 @@ static void remember_keys(const struct rf_node_admin *admin)
     if (rf_read_file(installed, TEXT_MAX, &keys, NULL, NULL) < 0 ||
         (rf_exists(path) && rf_read_file(path, 16 * TEXT_MAX, &known, NULL, NULL) < 0))
         return;
-    for (char *rest = keys, *line; (line = strsep(&rest, "\n"));)
+    rf_autofree char *all = rf_replace(keys, RECIPIENT_MARK, "");
+    for (char *rest = all, *line; (line = strsep(&rest, "\n"));)
         if (*line != '#' && !strstr(known ?: "", line))
             rf_append(&known, "%s\n", line);
     if (known && rf_make_dirs(directory, 0700, NULL) == 0)
         rf_write_file(path, known, strlen(known), 0600, NULL);
 }
 
-/* The name may now be another person's, or the former credentials may have been stolen. Without a password, the step
- * rf_step_admin_password delivers a new one. */
-static int unlock_account(struct rf_step_env *env, const struct rf_node_admin *admin, rf_error **err)
+/* A name that returns may be another person's, or its credentials may have been stolen. A deployment drops a locked
+ * account, but keeps its home. Without a password, rf_step_admin_password delivers a new one. */
+static int open_account(struct rf_step_env *env, const struct rf_node_admin *admin, rf_error **err)
 {
     const char *name = admin->asked->name;
     rf_autofree char *ssh = rf_node_path(admin->node, "/home/%s/.ssh", name);
     rf_autofree char *aside = rf_format("%s.before-%lld", ssh, (long long)time(NULL));
     if (rename(ssh, aside) < 0 && errno != ENOENT)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s", ssh);
+    if (!account_exists(admin))
+        return rf_run_argv(env->runner, RF_ARGV("useradd", "--create-home", "--shell", "/bin/bash", name), err);
+    if (rf_password_record(admin, err) < 0)
+        return -1;
     return rf_run_argv(env->runner, RF_ARGV("usermod", "--expiredate", "", "--password", "!", name), err);
 }
 
@@ -190,10 +197,7 @@ static int admin_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     remember_keys(admin);
     if (rf_make_dirs(directory, 0755, err) < 0 || rf_write_file(path, keys, strlen(keys), 0644, err) < 0)
         return -1;
-    if (!account_exists(admin) &&
-        rf_run_argv(env->runner, RF_ARGV("useradd", "--create-home", "--shell", "/bin/bash", name), err) < 0)
-        return -1;
-    if (locked(admin) && unlock_account(env, admin, err) < 0)
+    if ((!account_exists(admin) || locked(admin)) && open_account(env, admin, err) < 0)
         return -1;
     if (!group_has(admin, ADMIN_GROUP) &&
         rf_run_argv(env->runner, RF_ARGV("usermod", "--append", "--groups", ADMIN_GROUP, name), err) < 0)
@@ -360,7 +364,9 @@ static int hand_over(struct rf_step_env *env, const struct rf_node_admin *admin,
         return -1;
     rf_autosecret char *text = rf_format("node: %s\nuser: %s (Cockpit on port 9090, sudo)\npassword: %s\n",
                                          profile->node.hostname, admin->asked->name, password);
-    if (set_password(env->runner, admin->asked->name, password, err) < 0 ||
+    /* Without the file, the step is repeated even if a power cut loses the stash. */
+    if (rf_remove_file(handover, err) < 0 || rf_password_record(admin, err) < 0 ||
+        set_password(env->runner, admin->asked->name, password, err) < 0 || rf_password_record(admin, err) < 0 ||
         rf_handover_encrypt(env->runner, admin->node, recipients, text, &armored, err) < 0 ||
         rf_handover_deliver(env, handover, "admin", admin->asked->name, armored, err) < 0)
         return -1;

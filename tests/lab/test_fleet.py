@@ -198,7 +198,6 @@ def test_a_former_admins_account_stays_under_watch(fleet):
         return node.run("getent", "shadow", "bernd").stdout.split(":")[1]
 
     node, spare = fleet.nodes[3], Key(fleet.folder, "laptop").public
-    before = password()
     fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "bernd", 3, spare)
     fleet.ssh("loginctl enable-linger", "bernd", 3).check_returncode()
     # logind refuses callers from outside the container's cgroup.
@@ -225,8 +224,14 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     assert remove(3)["exposure"] == ["the next apply would add it to node.admins[support]"]
     fleet.station.run("remove-admin", "bernd", *YES, "--only=n3", "--not-key", fingerprint(fleet.keys["bernd"].public))
 
+    node.run("userdel", "--force", "bernd")  # a deployment keeps only the home
     fleet.share()
     assert "brings back bernd" in fleet.station.run("apply", *YES).stdout
+    assert not node.path("/home/bernd/.ssh").exists()
+    before = password()
+    remove()
+    fleet.share()
+    fleet.station.run("apply", *YES)
     assert password().startswith("$") and password() != before
     assert fleet.station.rows("status", "--key", fingerprint(spare)) == {}
 
@@ -240,11 +245,29 @@ def test_a_replaced_key_counts_while_it_decrypts_the_password(fleet):
     for fleet.keys["dora"] in keys:
         fleet.share(["anna", "bernd", "dora"])
         fleet.station.run("apply", *YES, "--only=n1")
+    stored = ":".join(fleet.nodes[1].run("getent", "shadow", "dora").stdout.split(":")[:2]) + "\n"
+    os.utime(fleet.nodes[1].path(f"{STATE}/handover/admins/dora.age"), (0, 0))
+    fleet.nodes[1].run("chpasswd", "--encrypted", input=stored)  # as a deployment does
     assert "is among the recipients of the password of dora" in exposure()
     fleet.nodes[1].run("rm", f"{STATE}/handover/admins/dora.age")
     assert "may be among" in exposure()
     fleet.nodes[1].run("richtfest", "apply", "--node")
     assert not exposure()
+    fleet.nodes[1].run("chpasswd", "--encrypted", input=stored)  # as after a rollback
+    assert "may be among" in exposure()
+    fleet.nodes[1].run("richtfest", "apply", "--node")
+    assert not exposure() and stored.strip() not in fleet.nodes[1].path("/etc/shadow").read_text()
+
+
+def test_a_recipient_key_does_not_log_in_and_is_remembered(fleet):
+    key, shared = Key(fleet.folder, "recipient"), fleet.station.directory / "base.yaml"
+    shared.write_text(shared.read_text().replace('"bernd",', f'"bernd", "recipient_keys": ["{key.public}"],'))
+    fleet.station.run("apply", *YES, "--only=n1")
+    denied = fleet.station.run("status", "--only=n1", "--user=bernd", "--identity", key.path, status=3).stdout
+    assert "Permission denied" in denied and "ssh-add" in denied
+    fleet.share(["anna"])
+    fleet.station.run("apply", *YES, "--only=n1")
+    assert fingerprint(key.public) in fleet.station.run("remove-admin", "bernd", *YES, "--only=n1").stderr
 
 
 def test_polling_does_not_fill_the_audit_log(fleet):

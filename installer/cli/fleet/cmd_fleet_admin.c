@@ -102,7 +102,9 @@ static int find_keys(struct removal *self, rf_error **err)
         json_object_set(self->keys, given->words[i], json_true());
     }
     for (size_t i = 0; i < self->command.options.not_keys.count; i++)
-        json_object_del(self->keys, self->command.options.not_keys.words[i]);
+        if (json_object_del(self->keys, self->command.options.not_keys.words[i]) < 0)
+            fprintf(stderr, "richtfest: warning: --not-key %s matches no key of %s\n",
+                    self->command.options.not_keys.words[i], self->name);
     if (!json_object_size(self->keys))
         return rf_fail(err, RF_BAD_PROFILE,
                        "the keys of the former admin %s are no longer known; name them with --key%s", self->name,
@@ -151,7 +153,9 @@ static int prepare_all(struct removal *self, rf_error **err)
     rf_autofree char *signer =
         batch->list ? rf_signers_identify(&rf_signed_request, batch->list, batch->signature, NULL) : NULL;
     if (rf_fleet_admin_owns(batch->fleet, self->name, signer))
-        return rf_fail(err, RF_BAD_MACHINE, "you sign with a key of %s; another admin must run this command",
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "you sign with a key of %s; another admin must run this command, unless you first delete that "
+                       "key from the entry",
                        self->name);
     FOR_TASKS(task, self)
     {
