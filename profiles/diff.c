@@ -13,8 +13,8 @@
 /* Only the guests' settings are free text. */
 static bool may_be_secret(const char *key, const char *value)
 {
-    static const char *const words[] = {"pass",      "secret", "token", "key",     "credential", "env",
-                                        "variables", "pw",     "auth",  "command", "compose",    "user_data"};
+    static const char *const words[] = {"pass",  "secret", "token", "key",     "credential", "env",      "variables",
+                                        ".text", "pw",     "auth",  "command", "compose",    "user_data"};
     const char *setting = strstr(key, ".settings.");
     if (!setting || fnmatch("@(true|false|[0-9]|[0-9][0-9]|[0-9][0-9][0-9])", value, FNM_EXTMATCH) == 0)
         return false;

@@ -87,6 +87,7 @@ static void add_file(struct loader *self, const char *path, bool primary)
     } else if (strcmp(rf_json_string(self->primary, profile->node.id) ?: "", profile->node.hostname) == 0) {
         /* Release 0.2.0 ignored such copies, so they must not disable the node. */
         rf_problem_at(&self->warnings, path, 0, 0, NULL, "left out, as a copy of the profile of %s", profile->node.id);
+        json_object_set_nocheck(self->fleet->other_files, path, json_true());
         return;
     }
     rf_conflicts_add(&self->conflicts, profile, &self->warnings);

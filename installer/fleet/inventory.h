@@ -32,7 +32,7 @@ struct rf_fleet {
     unsigned seconds;                         /* for a node's status */
     unsigned parallel;                        /* nodes that are contacted at a time */
     bool thorough;       /* files that are left out, and host keys without a profile, are failures */
-    json_t *other_files; /* {PATH: true} for the YAML files that are no profile */
+    json_t *other_files; /* {PATH: true} for the YAML files that are no node's profile */
     struct rf_fleet_node *nodes;
     size_t count;
     char *left_out; /* " ID" for each node that rf_fleet_select has removed, " (ID)" if unlisted; or NULL */

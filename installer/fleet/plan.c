@@ -66,7 +66,7 @@ static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
 {
     json_t *drift = json_object_get(task->node->row, "drift"), *changes = json_object_get(plan, "changes");
     rf_autofree char *steps = steps_of(task);
-    fprintf(out, "%s: %s", task->node->id, json_array_size(drift) ? "changes" : "repeats its unfinished run");
+    fprintf(out, "%s: %s", task->node->id, json_array_size(drift) ? "changes" : "repeats its last run");
     for (size_t i = 0; i < json_array_size(drift); i++)
         fprintf(out, "%s %s", i ? "," : "", json_string_value(json_array_get(drift, i)));
     if (!json_is_array(changes))

@@ -63,13 +63,14 @@ static void read_profile(struct rf_fleet_task *task)
         task->payload = rf_strdup(task->source->text);
 }
 
-void rf_rollout_profiles(struct rf_fleet_batch *batch)
+void rf_rollout_profiles(struct rf_fleet_batch *batch, bool all)
 {
     for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
         const struct rf_fleet_node *node = task->node;
         if (task->state != RF_TASK_UNTOUCHED)
             continue;
-        const bool current = node->own ? is_current(node->row) : !json_array_size(json_object_get(node->row, "drift"));
+        const bool current =
+            node->own ? !all && is_current(node->row) : !json_array_size(json_object_get(node->row, "drift"));
         if (current && !unfinished(batch->fleet, node))
             task->state = RF_TASK_UNCHANGED;
         else

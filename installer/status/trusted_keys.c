@@ -29,7 +29,7 @@ struct search {
     const rf_node_model *model;
     json_t *keys, *unknown;
     json_t *patterns; /* of AuthorizedKeysFile, as a set */
-    bool root_refused, root_permitted;
+    bool root_refused, root_permitted, pam_enabled, pam_disabled;
 };
 
 static json_t *text_json(const char *text)
@@ -101,8 +101,8 @@ static void take_setting(struct search *search, const char *name, const char *va
     else if ((!strcasecmp(name, "AuthorizedKeysCommand") || !strcasecmp(name, "TrustedUserCAKeys")) &&
              strcasecmp(value, "none") != 0)
         doubt(search, name, "is set for sshd");
-    else if (strcasecmp(name, "UsePAM") == 0 && strcasecmp(value, "yes") != 0)
-        doubt(search, name, "is off, so sessions are not recorded");
+    else if (strcasecmp(name, "UsePAM") == 0)
+        *(strcasecmp(value, "yes") == 0 ? &search->pam_enabled : &search->pam_disabled) = true;
 }
 
 static void read_config(struct search *search, const char *pattern, unsigned depth)
@@ -183,15 +183,18 @@ static void read_former_keys(const struct search *search, json_t *former)
 /* Returns the keys of locked accounts and earlier profiles, which tell whose a key elsewhere is. */
 static json_t *search_accounts(struct search *search)
 {
-    rf_autofree char *path = rf_node_path(search->model, "/etc/passwd"),
-                     *ours = rf_node_path(search->model, RF_SSHD_CONFIG);
+    rf_autofree char *path = rf_node_path(search->model, "/etc/passwd");
     rf_autojson json_t *locked = rf_admins_locked(search->model);
     rf_autofile FILE *file = fopen(path, "re");
     rf_autojson json_t *former = rf_admins_former(search->model);
     const struct search disabled = {search->model, json_array(), .patterns = search->patterns};
     read_config(search, "sshd_config", 0);
-    if (!file || !rf_exists(ours))
-        doubt(search, file ? RF_SSHD_CONFIG : path, "is missing");
+    if (!file)
+        doubt(search, path, "is missing");
+    if (!json_object_get(search->patterns, RF_SSH_KEYS_DIR "/%u"))
+        doubt(search, RF_SSHD_CONFIG, "is not in effect");
+    if (!search->pam_enabled || search->pam_disabled)
+        doubt(search, "UsePAM", "is off, so sessions are not recorded");
     for (const struct passwd *user; file && (user = fgetpwent(file));) {
         const char *name = user->pw_name;
         rf_autofree char *open = rf_format("an unlocked account (lock it with 'sudo usermod --expiredate 1 %s')", name);
@@ -262,7 +265,7 @@ static void search_guest(const struct search *search, const struct rf_node_guest
 
 json_t *rf_trusted_keys(const rf_node_model *model)
 {
-    rf_autojson json_t *patterns = json_pack("{s:b,s:b}", RF_SSH_KEYS_DIR "/%u", true, ".ssh/authorized_keys", true);
+    rf_autojson json_t *patterns = json_pack("{s:b}", ".ssh/authorized_keys", true);
     struct search search = {model, rf_profile_keys(model->profile), json_array(), .patterns = patterns};
     json_t *disabled = search_accounts(&search);
     read_keys(&search, RF_STATE_CLUSTER "/authorized_keys", "root");

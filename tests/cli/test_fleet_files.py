@@ -64,6 +64,8 @@ def test_a_lost_profile_counts_against_a_key(fleet):
     fleet.write("known_hosts", f"b {fleet.bernd}\n")
     (fleet.directory / "c").symlink_to("unmounted")
     assert list(fleet.rows("status", "--key=SHA256:" + "A" * 43, status=3)) == ["a.yaml.txt", "b", "c"]
+    assert "check the fingerprint" in fleet.run("status", "--key=SHA256:" + "A" * 43, status=3).stderr
+    fleet.run("status", "--key=SHA256:" + "q" * 43, status=64)
 
 
 def test_one_customer_does_not_stop_the_backups_of_the_others(fleet):
@@ -87,7 +89,7 @@ def test_a_refusal_leaves_no_unfinished_node(fleet, code, unfinished):
 
 def test_the_plan_shows_values_but_no_tokens(fleet):
     def profile(daily, secret):
-        guest = {"name": "web", "recipe": "debian", "settings": {"api_token": secret}}
+        guest = {"name": "web", "recipe": "debian", "settings": {"files": [{"text": secret}]}}
         return fleet.add("a", backup={"repository": "/mnt/b", "keep": {"daily": daily}}, guests=[guest],
                          report={"url": f"https://hook.example/{secret}"},
                          access={"ssh": {"from": sorted(["192.0.2.1", "192.0.2.2"], reverse=daily == 1)}})

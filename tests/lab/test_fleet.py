@@ -178,6 +178,9 @@ def test_a_key_outside_the_profile_is_found(fleet):
 
     key, node = Key(fleet.folder, "spare"), fleet.nodes[2]
     assert exposure() == {}
+    node.run("tee", "-a", "/etc/ssh/authorized_keys.d/anna", input=f"{key.public}\n")
+    assert list(exposure()) == ["n2"]
+    assert fleet.station.results("apply", *YES, "--again", "--only=n2") == {"n2": "done"} and exposure() == {}
     fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", number=2, text=f'from="192.0.2.0/24"\t{key.public}\n')
     assert exposure() == {"n2": "it is in /home/anna/.ssh/authorized_keys"}
     fleet.ssh("mkdir -p .ssh; cat >.ssh/authorized_keys", "bernd", 2, f"{key.public}\n{fleet.key.public}\n")

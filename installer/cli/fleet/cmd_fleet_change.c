@@ -45,7 +45,7 @@ static int plan_and_apply(const struct rf_subcommand *self, int argc, char **arg
     const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
     if (code != RF_OK || rf_fleet_command_ask(&command, &error) < 0)
         return code ?: rf_say_error(error);
-    rf_rollout_profiles(&command.batch);
+    rf_rollout_profiles(&command.batch, command.options.again);
     rf_autojson json_t *plans = rf_fleet_plans(&command.batch, command.options.json ? stderr : stdout, &error);
     if (!plans)
         return rf_say_error(error);
@@ -117,8 +117,11 @@ static int change(const struct rf_subcommand *self, int argc, char **argv)
     return roll_out(&command, action, NULL);
 }
 
-static const struct rf_option plan_options[] = {RF_FLEET_OPTIONS, {0}};
-static const struct rf_option rollout_options[] = {RF_FLEET_CHANGE_OPTIONS, {0}};
+#define AGAIN RF_FLEET_FLAG(again, "again", "include nodes that have this profile already, to undo manual changes")
+
+static const struct rf_option plan_options[] = {AGAIN, RF_FLEET_OPTIONS, {0}};
+static const struct rf_option apply_options[] = {AGAIN, RF_FLEET_CHANGE_OPTIONS, {0}};
+static const struct rf_option backup_options[] = {RF_FLEET_CHANGE_OPTIONS, {0}};
 static const struct rf_option reboot_options[] = {
     RF_FLEET_FLAG(reboot, "reboot", "reboot each node that requires it, and wait for its guests"),
     RF_FLEET_CHANGE_OPTIONS,
@@ -136,7 +139,7 @@ const struct rf_subcommand rf_cmd_fleet_apply = {
     .name = "fleet apply",
     .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
     .summary = "apply the profiles to the nodes that differ from them",
-    .options = rollout_options,
+    .options = apply_options,
     .help =
         "Shows all plans first. If a profile is invalid or a node refuses its plan, no node is changed.\n" ROLLOUT_HELP,
     .run = plan_and_apply,
@@ -155,7 +158,7 @@ const struct rf_subcommand rf_cmd_fleet_backup = {
     .name = "fleet backup",
     .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
     .summary = "back up the nodes' guests now",
-    .options = rollout_options,
+    .options = backup_options,
     .help = "Skips nodes without a `backup` section, and continues after a failure.\n"
             "Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n",
     .run = change,

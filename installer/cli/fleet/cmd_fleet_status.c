@@ -54,11 +54,32 @@ static int add_month(struct rf_fleet_command *command, rf_error **err)
     return failed;
 }
 
+static bool lists(const json_t *entries, const char *key)
+{
+    for (size_t i = 0; i < json_array_size(entries); i++)
+        if (strcmp(rf_json_string(json_array_get(entries, i), "key") ?: "", key) == 0)
+            return true;
+    return false;
+}
+
+/* A mistyped fingerprint works nowhere. */
+static void warn_if_unknown(const struct rf_fleet *fleet, const char *key)
+{
+    for (const struct rf_fleet_node *node = fleet->nodes; node < fleet->nodes + fleet->count; node++)
+        if (lists(node->keys, key) || lists(json_object_get(node->row, "admins"), key) ||
+            lists(json_object_get(node->trusted, "keys"), key) ||
+            lists(json_object_get(node->trusted, "disabled"), key))
+            return;
+    fprintf(stderr, "richtfest: warning: no profile or node has a record of %s; check the fingerprint\n", key);
+}
+
 static void keep_exposed(const struct rf_fleet *fleet, const struct rf_argv *fingerprints, json_t *rows)
 {
     rf_autojson json_t *keys = json_object();
-    for (size_t i = 0; i < fingerprints->count; i++)
+    for (size_t i = 0; i < fingerprints->count; i++) {
         json_object_set(keys, fingerprints->words[i], json_true());
+        warn_if_unknown(fleet, fingerprints->words[i]);
+    }
     for (size_t i = 0; i < fleet->count; i++)
         json_object_set_new(fleet->nodes[i].row, "exposure", rf_fleet_exposure(&fleet->nodes[i], keys, NULL));
     for (size_t i = json_array_size(rows); i-- > 0;)

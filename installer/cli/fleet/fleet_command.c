@@ -41,7 +41,7 @@ static const char *read_values(struct rf_fleet_command *command)
     if (!(command->batch.change_seconds = rf_fleet_number(options->change_timeout, RF_FLEET_LIFETIME)))
         return "--change-timeout needs a number of seconds";
     for (size_t i = 0; i < options->keys.count; i++)
-        if (fnmatch("SHA256:+([A-Za-z0-9+/])", options->keys.words[i], FNM_EXTMATCH) != 0 ||
+        if (fnmatch("SHA256:+([A-Za-z0-9+/])[AEIMQUYcgkosw048]", options->keys.words[i], FNM_EXTMATCH) != 0 ||
             strlen(options->keys.words[i]) != 50)
             return "--key needs a whole fingerprint, as 'ssh-keygen -l -f KEY.pub' prints it";
     fleet->parallel = rf_fleet_number(options->parallel, PARALLEL);

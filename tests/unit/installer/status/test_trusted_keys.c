@@ -21,7 +21,7 @@ static void sshd_settings_are_followed(void **state)
     rf_autofree char *config = rf_sshd_config();
     fixture_write(&fixture, "/etc/passwd", "root:x:0:0::/root:/bin/sh\nold:x:1001:1001::/home/old:/bin/sh\n", 0644);
     fixture_write(&fixture, "/etc/shadow", "old:*:20000:0:99999:7::1:\n", 0600);
-    fixture_write(&fixture, "/etc/ssh/sshd_config", "Include /etc/ssh/sshd_config.d/*.conf\n", 0644);
+    fixture_write(&fixture, "/etc/ssh/sshd_config", "Include /etc/ssh/sshd_config.d/*.conf\nUsePAM yes\n", 0644);
     fixture_write(&fixture, RF_SSHD_CONFIG, config, 0644);
     fixture_write(&fixture, "/home/old/.ssh/authorized_keys", key, 0600);
     fixture_write(&fixture, "/root/.ssh/authorized_keys", key, 0600);
@@ -35,6 +35,8 @@ static void sshd_settings_are_followed(void **state)
                   0644);
     assert_true(reports(&fixture, "keys", "/root/.ssh/authorized_keys") && reports(&fixture, "keys", "/etc/keys/root"));
     assert_true(reports(&fixture, "unknown", "TrustedUserCAKeys"));
+    fixture_write(&fixture, "/etc/ssh/sshd_config", "", 0644);
+    assert_true(reports(&fixture, "unknown", "not in effect") && reports(&fixture, "unknown", "UsePAM"));
     fixture_close(&fixture);
 }
 
