@@ -23,7 +23,8 @@ def change_a_trial(node, office, existing):
     node.succeed("guest", "clone", "crm", "--trial")
     try:
         assert node.guest("crm")["trial"]
-        node.daemon(*RELAY, f"{address}:8000")
+        # As a unit: a shutdown can leave nsenter stopped, and its unreaped child then blocks the reboot.
+        node.run("systemd-run", "--collect", *RELAY, f"{address}:8000")
         # Refused logins would lock the account in the CRM, so its controller has to answer first.
         wait_for(lambda: not node.run("ip", "netns", "exec", "crm.trial", "bash", "-c",
                                       f":</dev/tcp/{node.guest('dc1')['address']}/636", check=False).returncode,
