@@ -70,11 +70,13 @@ static size_t add_admins(const rf_node_model *model, const json_t *facts, bool e
         count++;
         rf_autofree char *id = rf_format("admin/%s", admin->asked->name);
         rf_autofree char *keys = rf_admin_keys(admin->asked);
-        const bool current = same_digest(json_object_get(known, "keys"), keys);
-        struct rf_step *step =
-            rf_plan_add(plan, &rf_step_admin, admin, RF_PHASE_NODE, id, "%s account %s with %zu SSH key%s",
-                        established && !current ? "Update" : "Create", admin->asked->name, admin->asked->ssh_keys_count,
-                        admin->asked->ssh_keys_count == 1 ? "" : "s");
+        const bool shut_out = is_true(known, "shut_out");
+        const bool current = same_digest(json_object_get(known, "keys"), keys) && !shut_out;
+        struct rf_step *step = rf_plan_add(
+            plan, &rf_step_admin, admin, RF_PHASE_NODE, id, "%s account %s with %zu SSH key%s%s",
+            established && !current ? "Update" : "Create", admin->asked->name, admin->asked->ssh_keys_count,
+            admin->asked->ssh_keys_count == 1 ? "" : "s",
+            established && shut_out ? ", and restore its login and sudo; a locked one gets a new password" : "");
         step->done = current;
     }
     return count;

@@ -38,7 +38,7 @@ static bool by_node(void)
 
 static bool takes_secret(const struct rf_subcommand *command)
 {
-    return fnmatch("@(* login|cluster join)", command->name, FNM_EXTMATCH) == 0;
+    return fnmatch("@(* login|cluster join|mail test)", command->name, FNM_EXTMATCH) == 0;
 }
 
 /* Pasted in place of its file's name, or in the options of another program, such as restic. */

@@ -111,6 +111,8 @@ static int apply(const struct options *options, const rf_profile *profile, struc
     rf_session_report(&session, profile->node.id, profile->report.url,
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");
     int outcome = engage_guarded(&session, options, profile, lock, &error);
+    if (on_node && outcome >= 0)
+        rf_profile_mark_applied();
     rf_lock_release(lock);
     rf_cluster_after_apply(&session);
     rf_session_end(&session, error,

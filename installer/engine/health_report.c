@@ -12,6 +12,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/addresses.h"
 #include "installer/run/audit.h"
+#include "installer/run/keep_profile.h"
 #include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
 #include "installer/status/fallen.h"
@@ -92,8 +93,9 @@ static json_t *profile_json(const rf_profile *profile)
             rf_autofree char *fingerprint = rf_ssh_key_fingerprint(profile->node.admins[i].ssh_keys[k]);
             json_object_set_new(keys, fingerprint, json_string(profile->node.admins[i].name));
         }
-    return json_pack("{s:s,s:s,s:o,s:o,s:b}", "sha256", whole, "own_sha256", own, "digests", rf_drift_digests(profile),
-                     "admin_keys", keys, "fleet", profile->access.fleet);
+    return json_pack("{s:s,s:s,s:o,s:o,s:b,s:b}", "sha256", whole, "own_sha256", own, "digests",
+                     rf_drift_digests(profile), "admin_keys", keys, "fleet", profile->access.fleet, "pending",
+                     rf_profile_pending());
 }
 
 static json_t *volume_json(const char *path)

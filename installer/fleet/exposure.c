@@ -94,7 +94,7 @@ bool rf_fleet_removal_pending(const struct rf_fleet_node *node, const char *name
 {
     const json_t *listed = json_object_get(node->trusted, "keys"), *unknown = json_object_get(node->trusted, "unknown");
     rf_autofree char *file = rf_format(RF_SSH_KEYS_DIR "/%s", name);
-    bool pending = false;
+    bool pending = json_is_true(json_object_get(node->row, "pending"));
     for (size_t i = 0; i < json_array_size(listed); i++)
         pending |= strcmp(rf_json_string(json_array_get(listed, i), "where") ?: "", file) == 0;
     for (size_t i = 0; i < json_array_size(unknown); i++)

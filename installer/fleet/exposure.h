@@ -11,7 +11,7 @@ json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, 
 /* NULL unless the node reports this former admin; otherwise whether it has replaced its secrets since. Borrowed. */
 const json_t *rf_fleet_former_admin(const struct rf_fleet_node *node, const char *name);
 
-/* Whether a key file of the profile's admin `name` is still installed, or a guest has yet to follow. */
+/* Whether a key file of the profile's admin `name` is still installed, or a run or guest has yet to follow. */
 bool rf_fleet_removal_pending(const struct rf_fleet_node *node, const char *name);
 
 /* False if the node is known to have `updates.signers` without this key, which may be NULL. */

@@ -36,7 +36,8 @@ static bool matches(const struct rf_fleet *fleet, const struct rf_fleet_node *no
 {
     const char *relative = node->file + strlen(fleet->directory) + 1, *name = strrchr(node->file, '/') + 1;
     rf_autofree char *stem = rf_format("%.*s", (int)((strrchr(name, '.') ?: strchr(name, '\0')) - name), name);
-    const char *const names[] = {node->id, name, stem, relative};
+    rf_autofree char *path = rf_format("%.*s%s", (int)(name - relative), relative, stem);
+    const char *const names[] = {node->id, name, stem, relative, path};
     if (*glob == '/')
         return fnmatch(glob + 1, relative, FNM_EXTMATCH | FNM_LEADING_DIR) == 0;
     const bool negated = strncmp(glob, "!(", 2) == 0;
@@ -60,10 +61,29 @@ static char *relative_glob(const struct rf_fleet *fleet, const char *word)
     return rf_format("%s%s%s", whole ? "/" : "", rest, word[strlen(word) - 1] == '/' ? "*" : "");
 }
 
+/* Two customers in different subdirectories may have one file name. */
+static int check_unique(const struct rf_fleet *fleet, const char *word, rf_error **err)
+{
+    rf_autofree char *pattern = rf_format("*/%s?(.+([!./]))", word);
+    const struct rf_fleet_node *first = NULL;
+    for (size_t i = 0; !strpbrk(word, "*?[(/") && i < fleet->count; i++) {
+        const struct rf_fleet_node *node = &fleet->nodes[i];
+        if (node->unlisted || fnmatch(pattern, node->file, FNM_EXTMATCH) != 0)
+            continue;
+        first = first ?: node;
+        const ptrdiff_t length = strrchr(first->file, '/') - first->file;
+        if (strrchr(node->file, '/') - node->file != length || strncmp(first->file, node->file, (size_t)length) != 0)
+            return rf_fail(err, RF_USAGE, "'%s' could mean %s or %s; give the path", word, first->file, node->file);
+    }
+    return 0;
+}
+
 static int mark(const struct rf_fleet *fleet, const struct rf_argv *globs, bool *marks, rf_error **err)
 {
     for (size_t k = 0; k < globs->count; k++) {
         bool found = false;
+        if (check_unique(fleet, globs->words[k], err) < 0)
+            return -1;
         rf_autofree char *glob = relative_glob(fleet, globs->words[k]);
         for (size_t i = 0; i < fleet->count; i++)
             if (matches(fleet, &fleet->nodes[i], glob))

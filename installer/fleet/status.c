@@ -125,6 +125,12 @@ static const json_t *space_of(const json_t *status)
     return rf_report_value(status, "space.images") ?: rf_json_integer(pool, "size", 0) ? pool : NULL;
 }
 
+/* A failed run is a problem of its own. */
+static bool is_pending(const json_t *status)
+{
+    return json_is_true(rf_report_value(status, "profile.pending")) && is(status, "last_run.state", "done");
+}
+
 static json_t *details_of(const struct rf_fleet_node *node, const json_t *status)
 {
     json_t *details =
@@ -134,14 +140,16 @@ static json_t *details_of(const struct rf_fleet_node *node, const json_t *status
                   "reboot_required", json_array_size(rf_report_value(status, "updates.reboot_required")) > 0, "free",
                   number_at(space_of(status), "free"), "size", number_at(space_of(status), "size"), "drift",
                   drift_of(node, status), "admins", admins_of(status), "guests", guests_of(status));
-    json_object_update_new(
-        details, json_pack("{s:o,s:o,s:b,s:b,s:b}", "profile_sha256", name_at(status, "profile.sha256"), "own_sha256",
-                           name_at(status, "profile.own_sha256"), "fleet",
-                           json_is_true(rf_report_value(status, "profile.fleet")), "applied",
-                           is(status, "last_run.state", "done"), "leader", is(status, "cluster.leader", node->id)));
+    json_object_update_new(details,
+                           json_pack("{s:o,s:o,s:b,s:b,s:b}", "profile_sha256", name_at(status, "profile.sha256"),
+                                     "own_sha256", name_at(status, "profile.own_sha256"), "fleet",
+                                     json_is_true(rf_report_value(status, "profile.fleet")), "applied",
+                                     is(status, "last_run.state", "done") && !is_pending(status), "leader",
+                                     is(status, "cluster.leader", node->id)));
     const bool configured = json_object_get(rf_report_value(status, "profile.digests"), "backup.repository");
     json_object_set_new(details, "backs_up",
                         json_boolean(configured || json_is_integer(json_object_get(details, "backup"))));
+    json_object_set_new(details, "pending", json_boolean(is_pending(status)));
     return details;
 }
 
@@ -204,6 +212,8 @@ void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node)
     rf_autofree char *conflict = rf_format("another profile has the same %s", node->conflict ?: "");
     if (status && node->conflict)
         add_problem(problems, "profile", conflict, false);
+    if (is_pending(status))
+        add_problem(problems, "pending", "its profile has changed since its last complete run", false);
     const bool warns = json_array_size(problems) || json_array_size(json_object_get(details, "drift"));
     if (!status)
         add_problem(problems, "answer", node->problem ?: why, !node->tolerated);

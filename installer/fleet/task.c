@@ -127,8 +127,8 @@ struct answer {
     const struct rf_fleet_batch *batch;
     const struct rf_fleet_task *task;
     FILE *output;
-    size_t lines, known; /* of this connection, and of all; each one gets the output from its beginning */
-    char last[400];
+    size_t lines, known;        /* of this connection, and of all; each one gets the output from its beginning */
+    char last[400], cause[400]; /* the last line, and the last one that reports an error */
     bool accepted, declined;
     int code; /* -1 until the end */
 };
@@ -158,6 +158,8 @@ static void take_output(struct answer *answer, const char *line)
     else
         fprintf(answer->output, "%s\n", own ?: line);
     snprintf(answer->last, sizeof(answer->last), "%s", own ?: line);
+    if (strstr(line, "[FAILED]") || strstr(line, "error: "))
+        memcpy(answer->cause, answer->last, sizeof(answer->cause));
     if (answer->batch->changes && !strstr(line, "already done"))
         fprintf(stderr, "%s: %s\n", task->node->id, rf_printable(answer->last));
 }
@@ -222,7 +224,10 @@ bool rf_fleet_task_send(const struct rf_fleet_batch *batch, struct rf_fleet_task
     if (why)
         rf_fleet_task_fail(task, "%s", why);
     else if (answer.code != RF_OK)
-        rf_fleet_task_fail(task, "exit status %d: %s", answer.code, *answer.last ? answer.last : "no output");
+        rf_fleet_task_fail(task, "exit status %d: %s", answer.code,
+                           *answer.cause  ? answer.cause
+                           : *answer.last ? answer.last
+                                          : "no output");
     return task->state != RF_TASK_FAILED;
 }
 

@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/run/keep_profile.h"
 
+#include "base/core/config_file.h"
+#include "base/core/digest.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/private.h"
 #include "installer/run/audit.h"
+#include "profiles/yaml/value.h"
 #include "profiles/yaml/yaml.h"
 
 #include <string.h>
+
+#define APPLIED RF_STATE_DIR "/profile.applied"
 
 /* node.id out of a text that may be wrong elsewhere; the caller frees it. NULL: it does not say. */
 static char *id_in(const char *text)
@@ -58,4 +63,31 @@ int rf_profile_keep(rf_events *events, const rf_profile *profile, const char *pa
                         "node.restore applies only to an installation; this node keeps its identity, and you can "
                         "remove the setting");
     return 0;
+}
+
+/* Of the values, because a cluster may rewrite the layout. */
+static void stored_digest(char ret_hex[RF_SHA256_HEX])
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autosecret char *text = NULL;
+    size_t size = 0;
+    rf_read_file(RF_STATE_PROFILE, RF_PROFILE_MAX, &text, &size, NULL);
+    rf_autonode rf_node *root = text ? rf_yaml_read("", text, size, &ignored) : NULL;
+    rf_autojson json_t *json = root ? rf_node_json(root) : NULL;
+    rf_autosecret char *values = json_dumps(json, JSON_SORT_KEYS) ?: rf_strdup("");
+    rf_sha256(values, strlen(values), ret_hex);
+}
+
+void rf_profile_mark_applied(void)
+{
+    char digest[RF_SHA256_HEX];
+    stored_digest(digest);
+    rf_config_file_set("", APPLIED, digest, 0600, NULL);
+}
+
+bool rf_profile_pending(void)
+{
+    char digest[RF_SHA256_HEX];
+    stored_digest(digest);
+    return !rf_config_file_is("", APPLIED, digest);
 }

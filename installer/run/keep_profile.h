@@ -17,3 +17,9 @@ int rf_profile_check_node(const rf_profile *profile, const char *path, rf_error 
 /* Keeps `profile` at `path` (0600) and the one that was there at `path`.before, and says so; one that is the same already is left alone.
  * Under the node's lock. A kill leaves the former one or the new one, whole. Repeatable. */
 int rf_profile_keep(rf_events *events, const rf_profile *profile, const char *path, rf_error **err);
+
+/* Records that a run has applied the node's stored profile. A failure only leaves it pending. */
+void rf_profile_mark_applied(void);
+
+/* Whether the stored profile has changed since, as after an interrupted run. */
+bool rf_profile_pending(void);

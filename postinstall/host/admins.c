@@ -132,6 +132,14 @@ static bool locked(const struct rf_node_admin *admin)
     return json_object_get(names, admin->asked->name);
 }
 
+bool rf_admin_shut_out(const char *root, const char *name)
+{
+    rf_node_model model = {.root = (char *)root};
+    const struct rf_node_admin admin = {.node = &model, .asked = &(struct rf_admin){.name = (char *)name}};
+    rf_autofile FILE *known = open_etc(&model, "passwd");
+    return known && (!account_exists(&admin) || locked(&admin) || !group_has(&admin, ADMIN_GROUP));
+}
+
 static char *keys_path(const struct rf_node_admin *admin)
 {
     return rf_node_path(admin->node, "%s/%s", RF_SSH_KEYS_DIR, admin->asked->name);

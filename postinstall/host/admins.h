@@ -47,3 +47,6 @@ int rf_admin_mark_revoked(const rf_node_model *model, const char *name, rf_error
 
 /* {NAME: whether it has that mark} for each former admin, even if the account was deleted. The caller owns it. */
 json_t *rf_admins_former(const rf_node_model *model);
+
+/* Whether the account is missing, locked or without sudo below `root`, which rf_step_admin would undo. */
+bool rf_admin_shut_out(const char *root, const char *name);

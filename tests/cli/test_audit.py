@@ -80,7 +80,7 @@ def test_the_chain_continues_after_a_rotation(node):
 
 @pytest.mark.parametrize("line", ["mail login SECRET", "user add x --password=SECRET", "user reset x SECRET",
                                   "directory login SECRET", "cluster join SECRET",
-                                  "guest start RICHTFEST-TICKET-1.SECRET",
+                                  "guest start RICHTFEST-TICKET-1.SECRET", "mail test SECRET",
                                   "backup restic -- --password-command SECRET -o s3.secret=SECRET"])
 def test_refused_arguments_are_not_logged(node, line):
     assert node(*line.split()).returncode

@@ -34,6 +34,9 @@ def test_every_profile_is_read_or_named(fleet):
     assert list(fleet.rows("status", "--except=north", "--except=D")) == ["a", "c"]
     assert list(fleet.rows("status", "--only=!(b|typo)")) == ["a", "c", "d"]
     assert "matches 'x'" in fleet.run("status", "--except=x", status=64).stderr
+    fleet.add("g", "south/n1.yaml")
+    assert "could mean" in fleet.run("status", "--only=n1", status=64).stderr
+    assert list(fleet.rows("status", "--only=south/n1")) == ["g"]
 
 
 def test_customers_that_share_what_they_must_not(fleet):
@@ -82,8 +85,8 @@ def test_one_customer_does_not_stop_the_backups_of_the_others(fleet):
 @pytest.mark.parametrize(("code", "unfinished"), [(2, False), (3, True)])
 def test_a_refusal_leaves_no_unfinished_node(fleet, code, unfinished):
     fleet.add("a")
-    fleet.answer("a", "update", code=code)
-    fleet.run("update", "--yes", status=3)
+    fleet.answer("a", "update", ["richtfest: error: the cause", "richtfest: warning: report.url"], code)
+    assert "the cause" in fleet.run("update", "--yes", status=3).stdout
     assert (fleet.directory / ".fleet/a.before").exists() == unfinished
 
 

@@ -273,6 +273,14 @@ def test_a_recipient_key_does_not_log_in_and_is_remembered(fleet):
     assert fingerprint(key.public) in fleet.station.run("remove-admin", "bernd", *YES, "--only=n1").stderr
 
 
+def test_a_profile_that_is_stored_but_not_applied_is_planned(fleet):
+    fleet.share(zone="Asia/Tokyo")
+    fleet.nodes[2].run("sed", "-i", "s,UTC,Asia/Tokyo,", PROFILE)
+    fleet.nodes[2].run("gpasswd", "--delete", "bernd", "sudo")
+    assert "restore its login and sudo" in fleet.station.rows("apply", *YES, "--only=n2")["n2"]["plan"]
+    assert fleet.station.results("plan", "--only=n2") == {"n2": "unchanged"}
+
+
 def test_polling_does_not_fill_the_audit_log(fleet):
     assert fleet.station.run("ssh", "n1", "--", "id", "-un").stdout == "anna\n"
     before = fleet.audit()
