@@ -19,7 +19,7 @@ static bool may_be_secret(const char *key, const char *value)
     if (!setting || fnmatch("@(true|false|[0-9]|[0-9][0-9]|[0-9][0-9][0-9])", value, FNM_EXTMATCH) == 0)
         return false;
     for (size_t i = 0; i < RF_COUNT(words); i++)
-        if (strcasestr(setting, words[i]) || strcasestr(value, words[i]))
+        if (strcasestr(setting, words[i]) || strcasestr(value, words[i]) || strchr(value, '?'))
             return true;
     return false;
 }

@@ -79,7 +79,8 @@ static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
         if (rf_fleet_former_admin(task->node, task->source->node.admins[i].name))
             fprintf(out, "\n  WARNING: this brings back %s, who was removed earlier.",
                     task->source->node.admins[i].name);
-    rf_autofree char *worded = rf_replace(steps, "Nothing to do.", "The profile is stored; no further step is needed.");
+    rf_autofree char *worded =
+        rf_replace(steps, "Nothing to do.", "The profile would be stored; no further step is needed.");
     rf_autofree char *indented = rf_replace(worded, "\n", "\n  "); /* so that it cannot pose as another node's plan */
     fprintf(out, "\n  %s\n\n", indented);
     json_object_update_new(plan, json_pack("{s:O,s:s}", "drift", drift, "plan", steps));

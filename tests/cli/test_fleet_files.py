@@ -92,7 +92,8 @@ def test_a_refusal_leaves_no_unfinished_node(fleet, code, unfinished):
 
 def test_the_plan_shows_values_but_no_tokens(fleet):
     def profile(daily, secret):
-        guest = {"name": "web", "recipe": "debian", "settings": {"files": [{"text": secret}]}}
+        guest = {"name": "web", "recipe": "debian",
+                 "settings": {"files": [{"text": secret}], "health_path": f"/h?sig={daily}"}}
         return fleet.add("a", backup={"repository": "/mnt/b", "keep": {"daily": daily}}, guests=[guest],
                          report={"url": f"https://hook.example/{secret}"},
                          access={"ssh": {"from": sorted(["192.0.2.1", "192.0.2.2"], reverse=daily == 1)}})
@@ -105,7 +106,7 @@ def test_the_plan_shows_values_but_no_tokens(fleet):
     text = fleet.run("plan").stdout
     assert "backup.keep.daily: 14 -> 1\n" in text and "would change: a" in text and "SECRET" not in text
     assert "access.ssh.from: 192.0.2.1, 192.0.2.2 -> 192.0.2.2, 192.0.2.1" in text
-    assert text.count("a hidden part differs") == 2 and "yearly: 10 -> 0 (default)" in text
+    assert text.count("a hidden part differs") == 3 and "yearly: 10 -> 0 (default)" in text
 
 
 def test_a_hanging_node_is_named_and_given_up(fleet):
