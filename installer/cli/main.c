@@ -269,7 +269,7 @@ static int unknown(int argc, char **argv)
 static int group(FILE *out, char *word)
 {
     if (!is_group(word))
-        return unknown(1, &word);
+        return unknown(1, (char *[]){word, NULL});
     list_group(out, word);
     return out == stdout ? RF_OK : RF_USAGE;
 }
