@@ -58,7 +58,7 @@ static bool network_done(const rf_node_model *model, const json_t *facts)
     return xml && is_true(network, "active") && is_true(network, "autostart") && rf_network_same(model, xml);
 }
 
-/* Either those who have their password already, or the others. Returns how many. */
+/* Either those who have their password already, or the others. Returns how many of them are not shut out. */
 static size_t add_admins(const rf_node_model *model, const json_t *facts, bool established, rf_plan *plan)
 {
     size_t count = 0;
@@ -67,7 +67,7 @@ static size_t add_admins(const rf_node_model *model, const json_t *facts, bool e
         const json_t *known = json_object_get(json_object_get(facts, "admins"), admin->asked->name);
         if ((is_true(known, "handed_over") && is_true(known, "ours")) != established)
             continue;
-        count++;
+        count += !is_true(known, "shut_out");
         rf_autofree char *id = rf_format("admin/%s", admin->asked->name);
         rf_autofree char *keys = rf_admin_keys(admin->asked);
         const bool shut_out = is_true(known, "shut_out");
