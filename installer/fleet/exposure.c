@@ -127,19 +127,17 @@ bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, co
 
 json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys)
 {
-    const json_t *listed = json_object_get(node->trusted, "keys"), *problems = json_object_get(node->row, "problems");
-    rf_autojson json_t *known = json_copy((json_t *)keys);
+    const json_t *problems = json_object_get(node->row, "problems");
+    rf_autojson json_t *listed = rf_keys_without_admin(node->trusted);
     json_t *texts = json_array();
     for (size_t i = 0; i < json_array_size(problems); i++)
         if (strcmp(rf_json_string(json_array_get(problems, i), "key"), "backup-key/old") == 0)
             add(texts, "left to do:", rf_json_string(json_array_get(problems, i), "message"));
-    for (size_t i = 0; i < json_array_size(listed); i++) { /* the admins' own come first */
-        const char *key = rf_json_string(json_array_get(listed, i), "key") ?: "",
-                   *where = rf_json_string(json_array_get(listed, i), "where") ?: "";
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        const char *key = rf_json_string(json_array_get(listed, i), "key"),
+                   *where = rf_json_string(json_array_get(listed, i), "where");
         rf_autofree char *text = rf_format("%s in %s", key, where);
-        if (strcmp(where, RF_KEY_OF_ADMIN) == 0)
-            json_object_set(known, key, json_true());
-        else if (*where == '/' && !strstr(where, RF_STATE_CLUSTER) && !json_object_get(known, key))
+        if (*where == '/' && !json_object_get(keys, key))
             add(texts, "check whose key this is:", text);
     }
     return texts;

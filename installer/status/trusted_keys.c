@@ -8,6 +8,7 @@
 #include "base/core/printable.h"
 #include "installer/run/actor.h"
 #include "installer/status/password_readers.h"
+#include "installer/status/running_sshd.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/host/admins.h"
@@ -17,6 +18,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <libgen.h>
 #include <pwd.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -29,7 +31,7 @@ struct search {
     const rf_node_model *model;
     json_t *keys, *unknown;
     json_t *patterns; /* of AuthorizedKeysFile, as a set */
-    bool root_refused, root_permitted, pam_enabled, pam_disabled;
+    bool root_refused, root_permitted, pam_enabled, pam_disabled, stale;
 };
 
 static json_t *text_json(const char *text)
@@ -101,6 +103,8 @@ static void take_setting(struct search *search, const char *name, const char *va
     else if ((!strcasecmp(name, "AuthorizedKeysCommand") || !strcasecmp(name, "TrustedUserCAKeys")) &&
              strcasecmp(value, "none") != 0)
         doubt(search, name, "is set for sshd");
+    else if (strcasecmp(name, "PidFile") == 0)
+        doubt(search, name, "is set, so the running sshd is not checked");
     else if (strcasecmp(name, "UsePAM") == 0)
         *(strcasecmp(value, "yes") == 0 ? &search->pam_enabled : &search->pam_disabled) = true;
 }
@@ -113,7 +117,10 @@ static void read_config(struct search *search, const char *pattern, unsigned dep
         doubt(search, pattern, "is included too deeply");
     else
         glob(full, 0, NULL, &found);
+    if (strpbrk(pattern, "*?[")) /* for deleted files */
+        search->stale |= rf_sshd_predates(search->model, dirname(full));
     for (size_t i = 0; i < found.gl_pathc; i++) {
+        search->stale |= rf_sshd_predates(search->model, found.gl_pathv[i]);
         rf_autofree char *text = read_text(search, found.gl_pathv[i]);
         for (char *rest = text, *line, *words; (line = strsep(&rest, "\n"));) {
             const char *name = strtok_r(line, BLANKS "=\"", &words), *value;
@@ -121,6 +128,20 @@ static void read_config(struct search *search, const char *pattern, unsigned dep
                 take_setting(search, name, value, depth);
         }
     }
+}
+
+static void read_sshd(struct search *search)
+{
+    read_config(search, "sshd_config", 0);
+    if (!json_object_get(search->patterns, RF_SSH_KEYS_DIR "/%u"))
+        doubt(search, RF_SSHD_CONFIG, "is not in effect");
+    if (!search->pam_enabled || search->pam_disabled)
+        doubt(search, "UsePAM", "is off, so sessions are not recorded");
+    if (search->stale)
+        doubt(search, "sshd", "has not read its changed configuration (run 'sudo systemctl reload ssh')");
+    if (rf_sshd_has_overrides(search->model))
+        doubt(search, "sshd",
+              "is started with -o or -f (move those settings to /etc/ssh/sshd_config.d, and restart it)");
 }
 
 /* Options may precede the key, and may quote another one, so every pair of words is tried. */
@@ -188,13 +209,9 @@ static json_t *search_accounts(struct search *search)
     rf_autofile FILE *file = fopen(path, "re");
     rf_autojson json_t *former = rf_admins_former(search->model);
     const struct search disabled = {search->model, json_array(), .patterns = search->patterns};
-    read_config(search, "sshd_config", 0);
+    read_sshd(search);
     if (!file)
         doubt(search, path, "is missing");
-    if (!json_object_get(search->patterns, RF_SSH_KEYS_DIR "/%u"))
-        doubt(search, RF_SSHD_CONFIG, "is not in effect");
-    if (!search->pam_enabled || search->pam_disabled)
-        doubt(search, "UsePAM", "is off, so sessions are not recorded");
     for (const struct passwd *user; file && (user = fgetpwent(file));) {
         const char *name = user->pw_name;
         rf_autofree char *open = rf_format("an unlocked account (lock it with 'sudo usermod --expiredate 1 %s')", name);
@@ -279,4 +296,22 @@ json_t *rf_trusted_keys(const rf_node_model *model)
         json_array_append_new(members, json_pack("{s:s}", "node", model->cluster->members[i].id));
     return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "keys", search.keys, "disabled", disabled, "unknown", search.unknown,
                      "former", rf_admins_former(model), "members", members, "readers", rf_password_readers(model));
+}
+
+json_t *rf_keys_without_admin(const json_t *trusted)
+{
+    const json_t *listed = json_object_get(trusted, "keys");
+    rf_autojson json_t *owned = json_object();
+    json_t *entries = json_array();
+    for (size_t i = 0; i < json_array_size(listed); i++) { /* the admins' own come first */
+        json_t *entry = json_array_get(listed, i);
+        const char *key = rf_json_string(entry, "key"), *where = rf_json_string(entry, "where");
+        if (!key || !where || strstr(where, RF_STATE_CLUSTER))
+            continue;
+        if (strcmp(where, RF_KEY_OF_ADMIN) == 0)
+            json_object_set(owned, key, json_true());
+        else if (!json_object_get(owned, key))
+            json_array_append(entries, entry);
+    }
+    return entries;
 }

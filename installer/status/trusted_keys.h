@@ -14,3 +14,7 @@ json_t *rf_profile_keys(const rf_profile *profile);
  * "disabled": the keys of locked accounts and earlier profiles; "former": rf_admins_former;
  * "members": [{"node"}] of its cluster; "readers": rf_password_readers}. The caller owns it. */
 json_t *rf_trusted_keys(const rf_node_model *model);
+
+/* The entries of its "keys" that belong to neither a current admin nor a cluster member. Each has "key" and "where".
+ * The caller owns the array. */
+json_t *rf_keys_without_admin(const json_t *trusted);

@@ -67,19 +67,13 @@ static void add_backup_steps(json_t *steps, const rf_node_model *model)
                                       "master key still decrypts this repository; only a new repository ends that."));
 }
 
-/* The admins' own keys come first in the list. */
 static void add_key_steps(json_t *steps, const rf_node_model *model)
 {
-    rf_autojson json_t *trusted = rf_trusted_keys(model), *current = json_object();
-    const json_t *keys = json_object_get(trusted, "keys");
+    rf_autojson json_t *trusted = rf_trusted_keys(model), *keys = rf_keys_without_admin(trusted);
     for (size_t i = 0; i < json_array_size(keys); i++) {
-        const char *key = rf_json_string(json_array_get(keys, i), "key"),
-                   *where = rf_json_string(json_array_get(keys, i), "where");
-        if (strcmp(where, RF_KEY_OF_ADMIN) == 0)
-            json_object_set(current, key, json_true());
-        else if (!json_object_get(current, key) && !strstr(where, RF_STATE_CLUSTER))
-            json_array_append_new(
-                steps, json_sprintf("Check the key %s in %s, which belongs to no current admin.", key, where));
+        const json_t *entry = json_array_get(keys, i);
+        json_array_append_new(steps, json_sprintf("Check the key %s in %s, which belongs to no current admin.",
+                                                  rf_json_string(entry, "key"), rf_json_string(entry, "where")));
     }
 }
 
