@@ -20,7 +20,7 @@ struct loader {
     struct rf_conflicts conflicts;
     rf_problems warnings;
     size_t strays;
-    json_t *primary; /* {ID: HOSTNAME} of the *.yaml and *.yml files at the top */
+    json_t *primary; /* {ID: {"host", "digests"}} of the *.yaml and *.yml files at the top */
 };
 
 static void loader_clear(struct loader *self)
@@ -68,6 +68,30 @@ static bool resembles_profile(const char *path)
            (rf_node_child(root, "richtfest") && (rf_node_child(root, "include") || rf_node_child(root, "storage")));
 }
 
+static void leave_out(struct loader *self, const char *id, const char *path, const char *why)
+{
+    rf_problem_at(&self->warnings, path, 0, 0, id, "%s", why);
+    struct rf_fleet_node *node = rf_fleet_add(self->fleet, id ?: path + strlen(self->fleet->directory) + 1, path);
+    node->problem = rf_strdup(why);
+    node->unlisted = true;
+    node->tolerated = !self->fleet->thorough;
+    self->strays++;
+}
+
+/* Release 0.2.0 ignored these files, so they must not disable the node. One that differs may be another customer's. */
+static void add_copy(struct loader *self, const rf_profile *profile)
+{
+    rf_autojson json_t *digests = rf_drift_digests(profile);
+    const char *id = profile->node.id;
+    rf_autofree char *why =
+        rf_format("left out, because a different profile at the top has the same id and hostname (%s)", id);
+    json_object_set_nocheck(self->fleet->other_files, profile->file, json_true());
+    if (json_equal(digests, json_object_get(json_object_get(self->primary, id), "digests")))
+        rf_problem_at(&self->warnings, profile->file, 0, 0, NULL, "left out, as a copy of the profile of %s", id);
+    else
+        leave_out(self, NULL, profile->file, why);
+}
+
 static void add_file(struct loader *self, const char *path, bool primary)
 {
     rf_autoproblems rf_problems problems = {0};
@@ -82,12 +106,13 @@ static void add_file(struct loader *self, const char *path, bool primary)
             json_object_set_nocheck(self->fleet->other_files, path, json_true());
         return;
     }
+    const char *host = rf_json_string(json_object_get(self->primary, profile->node.id), "host");
     if (primary) {
-        json_object_set_new(self->primary, profile->node.id, json_string(profile->node.hostname));
-    } else if (strcmp(rf_json_string(self->primary, profile->node.id) ?: "", profile->node.hostname) == 0) {
-        /* Release 0.2.0 ignored such copies, so they must not disable the node. */
-        rf_problem_at(&self->warnings, path, 0, 0, NULL, "left out, as a copy of the profile of %s", profile->node.id);
-        json_object_set_nocheck(self->fleet->other_files, path, json_true());
+        json_object_set_new(
+            self->primary, profile->node.id,
+            json_pack("{s:s,s:o}", "host", profile->node.hostname, "digests", rf_drift_digests(profile)));
+    } else if (host && strcmp(host, profile->node.hostname) == 0) {
+        add_copy(self, profile);
         return;
     }
     rf_conflicts_add(&self->conflicts, profile, &self->warnings);
@@ -104,16 +129,6 @@ static bool is_primary(const FTSENT *entry)
 static int primary_first(const FTSENT **left, const FTSENT **right)
 {
     return (is_primary(*right) - is_primary(*left)) ?: strcmp((*left)->fts_name, (*right)->fts_name);
-}
-
-static void leave_out(struct loader *self, const char *id, const char *path, const char *why)
-{
-    rf_problem_at(&self->warnings, path, 0, 0, id, "%s", why);
-    struct rf_fleet_node *node = rf_fleet_add(self->fleet, id ?: path + strlen(self->fleet->directory) + 1, path);
-    node->problem = rf_strdup(why);
-    node->unlisted = true;
-    node->tolerated = !self->fleet->thorough;
-    self->strays++;
 }
 
 /* A profile may have been emptied, moved or deleted by mistake. */

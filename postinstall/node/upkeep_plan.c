@@ -90,7 +90,9 @@ static void add_export_password(const rf_node_model *model, const char *digest, 
         rf_format("%s%s",
                   model->profile->access.passwordless_export ? "Allow 'state export' without the sudo password"
                                                              : "Require the sudo password for 'state export'",
-                  model->profile->access.fleet ? ", and accept signed fleet requests" : "");
+                  model->profile->access.fleet ? ", and accept signed fleet requests"
+                  : digest                     ? ", and refuse fleet requests"
+                                               : "");
     if (rule || digest)
         add(plan, &rf_step_export_password, model, LANE_EXPORT, has_digest(digest, rule), title);
 }

@@ -71,6 +71,18 @@ def test_a_lost_profile_counts_against_a_key(fleet):
     fleet.run("status", "--key=SHA256:" + "q" * 43, status=64)
 
 
+def test_a_different_profile_with_the_same_id_is_listed(fleet):
+    fleet.add("a")
+    fleet.add("a", "south/florist.yaml", backup={"repository": "/mnt/b"})
+    assert set(fleet.rows("status")) == {"a", "south/florist.yaml"}
+    assert "south/florist.yaml" in fleet.rows("status", "--key=SHA256:" + "A" * 43, status=3)
+
+
+def test_an_invalid_profile_stops_apply_with_a_message(fleet):
+    fleet.write("typo.yaml", "richtfest: 1\nnode: [")
+    assert "No node was changed" in fleet.run("apply", "--yes", status=3).stderr
+
+
 def test_one_customer_does_not_stop_the_backups_of_the_others(fleet):
     fleet.add("a")
     for node, code in (("b", 3), ("c", 0)):

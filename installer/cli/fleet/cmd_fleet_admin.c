@@ -165,6 +165,11 @@ static int prepare_all(struct removal *self, rf_error **err)
     return 0;
 }
 
+static bool has_unfinished_run(const struct rf_fleet_node *node)
+{
+    return json_is_true(json_object_get(node->row, "pending")) || !json_is_true(json_object_get(node->row, "applied"));
+}
+
 static bool confirm(const struct removal *self)
 {
     const struct rf_fleet_options *options = &self->command.options;
@@ -174,6 +179,8 @@ static bool confirm(const struct removal *self)
         count += task->state == RF_TASK_UNTOUCHED;
         if (task->failure)
             fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
+        else if (task->payload && has_unfinished_run(task->node))
+            fprintf(stderr, "%s has not fully applied its stored profile; the rest is applied too.\n", task->node->id);
     }
     rf_fleet_admin_preview(&self->command.fleet, self->name, self->keys);
     if (self->command.fleet.left_out)

@@ -62,6 +62,22 @@ static void who_left_the_profile_is_locked(void **state)
     fixture_close(&fixture);
 }
 
+static void a_locked_admin_does_not_count_as_one_who_stays(void **state)
+{
+    (void)state;
+    for (int shut_out = 0; shut_out < 2; shut_out++) {
+        struct fixture fixture;
+        rf_autojson json_t *facts = json_pack("{s:{s:{s:b,s:b,s:b},s:{s:b}}}", "admins", "jiku", "ours", 1,
+                                              "handed_over", 1, "shut_out", shut_out, "karl", "ours", 1);
+        fixture_open(&fixture, facts, rf_runner_dry());
+        rf_autoplan rf_plan *plan = rf_plan_new();
+        rf_node_plan_add(fixture.model, facts, plan);
+        assert_string_equal(plan->steps[shut_out ? 2 : 3].id, "password/jiku");
+        assert_string_equal(plan->steps[shut_out ? 3 : 2].id, "admins-old");
+        fixture_close(&fixture);
+    }
+}
+
 /* A guest's definition waits for its bridge, and nothing else does; one that the profile lost goes, the uplink's stays. */
 static void bridges_come_before_their_guests(void **state)
 {
@@ -313,6 +329,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_node_needs_everything),
         cmocka_unit_test(who_left_the_profile_is_locked),
+        cmocka_unit_test(a_locked_admin_does_not_count_as_one_who_stays),
         cmocka_unit_test(bridges_come_before_their_guests),
         cmocka_unit_test(a_wrong_address_stops_no_other_guest),
         cmocka_unit_test(a_wrong_bridge_stops_only_who_never_had_it),
