@@ -11,6 +11,7 @@
 #include "installer/engine/leave.h"
 #include "installer/engine/on_node.h"
 #include "installer/live/live.h"
+#include "installer/run/audit_profile.h"
 #include "installer/run/inputs.h"
 #include "installer/run/keep_profile.h"
 #include "installer/run/live_network.h"
@@ -110,6 +111,8 @@ static int apply(const struct options *options, const rf_profile *profile, struc
     rf_live_network_profile(&session, profile);
     rf_session_report(&session, profile->node.id, profile->report.url,
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");
+    if (on_node)
+        rf_audit_profile("found the stored profile changed:");
     int outcome = engage_guarded(&session, options, profile, lock, &error);
     if (on_node && outcome >= 0)
         rf_profile_mark_applied();

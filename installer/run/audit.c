@@ -10,31 +10,27 @@
 #include "installer/run/audit_delivery.h"
 #include "installer/run/audit_log.h"
 #include "postinstall/harden/lockout.h"
-#include "profiles/diff.h"
-#include "profiles/yaml/yaml.h"
 
 #include <stdarg.h>
 #include <string.h>
 
 #define SPOOL RF_STATE_DIR "/report-audit.spool"
 
-enum { CHANGES_MAX = 500, MESSAGE_FULL = 1400 };
 enum { FLUSH_SECONDS = 10 }; /* short, because a joining node waits for its answer meanwhile */
 
-/* Gleaned, so that a profile with problems does not hide the event. */
-static rf_profile *stored_profile(void)
+rf_profile *rf_audit_read_profile(const char *path)
 {
     rf_autoproblems rf_problems ignored = {0};
     rf_autosecret char *text = NULL;
     size_t size;
-    if (rf_read_file(RF_STATE_PROFILE, RF_PROFILE_MAX, &text, &size, NULL) < 0)
+    if (rf_read_file(path, RF_PROFILE_MAX, &text, &size, NULL) < 0)
         return NULL;
-    return rf_profile_glean(RF_STATE_PROFILE, text, size, &ignored);
+    return rf_profile_glean(path, text, size, &ignored);
 }
 
 static void emit(const char *step, const char *message)
 {
-    rf_autoprofile rf_profile *profile = stored_profile();
+    rf_autoprofile rf_profile *profile = rf_audit_read_profile(RF_STATE_PROFILE);
     rf_autoevents rf_events *events = rf_events_new(profile ? profile->node.id : "unknown");
     const char *url = profile ? profile->report.url : NULL;
     rf_sink *sinks[] = {rf_sink_journal(), rf_sink_file(RF_STATE_EVENTS, NULL),
@@ -59,7 +55,7 @@ void rf_audit_record(const json_t *actor, const char *action, const char *messag
 
 int rf_audit_send(rf_error **err)
 {
-    rf_autoprofile rf_profile *profile = stored_profile();
+    rf_autoprofile rf_profile *profile = rf_audit_read_profile(RF_STATE_PROFILE);
     return profile && profile->report.url ? rf_audit_deliver(profile, err) : 0;
 }
 
@@ -77,27 +73,6 @@ json_t *rf_audit_status(const rf_profile *profile)
                      gap ? json_pack("{s:s,s:s,s:b}", "key", "audit/gap", "message", message, "fails", true) : NULL,
                      overdue ? json_pack("{s:s,s:s,s:b}", "key", "audit/delivery", "message", overdue, "fails", false)
                              : NULL);
-}
-
-/* The guests' settings name people, and the log leaves the node, so only their keys are logged. */
-void rf_audit_profile_change(const char *before, const rf_profile *after)
-{
-    rf_autoproblems rf_problems ignored = {0};
-    rf_autonode rf_node *former = rf_yaml_read("", before, strlen(before), &ignored);
-    rf_autojson json_t *changes = former ? rf_profile_diff(former, after->document) : NULL;
-    rf_autofree char *message = NULL;
-    const size_t count = json_array_size(changes);
-    for (size_t i = 0; i < count && i < CHANGES_MAX; i++) {
-        const char *key = rf_json_string(json_array_get(changes, i), "key");
-        rf_autofree char *text = rf_profile_change_text(json_array_get(changes, i));
-        rf_append(&message, "%s %.500s", message ? ";" : "changed the profile:", strstr(key, ".settings") ? key : text);
-        if (i + 1 == CHANGES_MAX && count > CHANGES_MAX)
-            rf_append(&message, "; and %zu more", count - CHANGES_MAX);
-        else if (i + 1 < count && strlen(message) < MESSAGE_FULL)
-            continue;
-        rf_audit_record(NULL, "profile", message);
-        free(RF_STEAL(message));
-    }
 }
 
 void rf_audit(const char *action, const char *format, ...)

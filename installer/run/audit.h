@@ -15,8 +15,8 @@ void rf_audit(const char *action, const char *format, ...) RF_PRINTF(2, 3);
 /* Sends the entries that report.url has not had yet, as events of the step "audit/log". */
 int rf_audit_send(rf_error **err);
 
-/* Logs what differs between the text of the previous profile and the new one. */
-void rf_audit_profile_change(const char *before, const rf_profile *after);
+/* Tolerates problems in the profile, so that they hide no event. NULL if it is unusable. The caller frees it. */
+rf_profile *rf_audit_read_profile(const char *path);
 
 /* {"problems": [{"key", "message", "fails"}]} for `status`. The caller owns it. */
 json_t *rf_audit_status(const rf_profile *profile);

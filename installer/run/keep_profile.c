@@ -7,7 +7,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/private.h"
-#include "installer/run/audit.h"
+#include "installer/run/audit_profile.h"
 #include "profiles/yaml/value.h"
 #include "profiles/yaml/yaml.h"
 
@@ -55,7 +55,7 @@ int rf_profile_keep(rf_events *events, const rf_profile *profile, const char *pa
         rf_write_file(path, profile->text, strlen(profile->text), 0600, err) < 0)
         return rf_wrap(err, "cannot store the node's profile");
     if (former && strcmp(path, RF_STATE_PROFILE) == 0)
-        rf_audit_profile_change(former, profile);
+        rf_audit_profile("changed the profile:");
     rf_emit_message(events, RF_PROGRESS, "%s is now this node's profile (stored as %s; previous profile: %s)",
                     profile->file, path, former ? before : "none");
     if (profile->node.restore.url)

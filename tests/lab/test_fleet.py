@@ -16,62 +16,17 @@ import pytest
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
-from richtfest_lab.network.httpd import Server
-from richtfest_lab.nodes.container_node import STATE, in_network
-from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, SERVER, Site
-from richtfest_lab.nodes.reports import Reports
-from richtfest_lab.nodes.workstation import Workstation, fingerprint
+from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, SERVER
+from richtfest_lab.nodes.fleet_site import LOG, OWN, PROFILE, Fleet
+from richtfest_lab.nodes.workstation import fingerprint
 from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 NODES = ("n1", "n2", "n3")
-OWN = "richtfest: 1\ninclude: base.yaml\nnode: {{id: n{0}, hostname: n{0}.test.example}}\n"
 CLUSTER = "cluster: {id: n5, nodes: [{id: n5, endpoint: 192.0.2.5}, {id: n6, endpoint: 192.0.2.6}]}\n"
-PROFILE, LOG = f"{STATE}/profile.yaml", f"{STATE}/audit.jsonl"
 UNIT = "/run/systemd/system/richtfest-fleet-.service.d/test.conf"
 YES = ("--yes", "--timeout=120")
-
-
-class Fleet(Site):
-    def form(self, program):
-        self.keys = {"anna": self.key, "bernd": Key(self.folder, "bernd")}
-        self.station = Workstation(self.folder / "home", program, "anna", self.key, self.world)
-        with in_network(self.world):
-            self.reports = self.enter_context(Server(8080, address=SERVER, reports=Reports())).reports
-        self.share()
-        for number in (1, 2, 3):
-            self.install(number, program)
-
-    def share(self, admins=("anna", "bernd"), zone="UTC"):
-        listed = json.dumps([{"name": name, "ssh_keys": [self.keys[name].public]} for name in admins])
-        (self.station.directory / "base.yaml").write_text(
-            f"node: {{admins: {listed}, timezone: {zone}}}\nstorage: {{disks: {{count: 2}}, level: raid1}}\n"
-            f"access: {{fleet: true}}\nreport: {{url: 'http://{SERVER}:8080/report'}}\n")
-
-    def file(self, number):
-        return self.station.directory / f"n{number}.yaml"
-
-    def install(self, number, program, more="", apply=True):
-        self.file(number).write_text(OWN.format(number) + more)
-        flat = subprocess.check_output([self.station.program, "profile", "flatten", self.file(number)], text=True)
-        node = self.add(number, program, flat)
-        node.start()
-        if apply:
-            node.run("richtfest", "apply", "--node")
-        self.station.route(f"n{number}.test.example", f"192.0.2.{number}")
-        self.station.trust(f"n{number}")
-        return node
-
-    def ssh(self, command, user="anna", number=1, text=""):
-        argv = self.station.ssh_argv(f"n{number}", f"{user}@n{number}.test.example", f"-i{self.keys[user].path}",
-                                     command)
-        return subprocess.run([*self.station.inside, *argv], input=text, capture_output=True, text=True, timeout=300)
-
-    def profiles(self):
-        return [self.nodes[number].path(PROFILE).read_text() for number in (1, 2, 3)]
-
-    def audit(self, number=1):
-        return [json.loads(line) for line in self.nodes[number].path(LOG).read_text().splitlines()]
 
 
 @pytest.fixture(scope="module")
@@ -148,6 +103,7 @@ def test_removing_an_admin_names_the_nodes_where_the_key_may_work(fleet):
     fleet.share(["carla", "anna", "bernd"])
     broken.run("groupadd", "carla")  # so that useradd fails
     station.run("apply", *YES, status=3)
+    assert "n1 has not fully applied" in station.run("remove-admin", "bernd", status=2).stderr
     assert "another admin" in station.run("remove-admin", "anna", *YES, status=2).stderr
     with offline(fleet, 3):
         rows = station.rows("remove-admin", "bernd", *YES, "--replace-secrets", status=3)
@@ -191,6 +147,29 @@ def test_a_key_outside_the_profile_is_found(fleet):
         session.stdout.readline()
         node.run(*exposure()["n2"].split("'")[1].split())
     wait_for(lambda: not exposure(), "the session's end", 30)
+
+
+def test_the_running_sshd_counts_as_well_as_its_files(fleet):
+    def exposure():
+        return fleet.station.run("status", "--only=n1", "--key=SHA256:" + "A" * 43, status=None).stdout
+
+    node = fleet.nodes[1]
+    for path, text, reason in (("/etc/ssh/sshd_config.d/0.conf", "PermitRootLogin yes", "systemctl reload ssh"),
+                               ("/etc/default/ssh", "SSHD_OPTS=-oPermitRootLogin=yes", "with -o or -f")):
+        node.run("tee", path, input=f"{text}\n")
+        assert reason in exposure()
+        node.run("systemctl", "restart", "ssh")
+        node.run("rm", path)
+        assert reason in exposure()
+        node.run("systemctl", "reload" if "reload" in reason else "restart", "ssh")
+        wait_for(lambda: "cannot tell" not in exposure(), "sshd's new settings", 30)
+
+
+def test_an_edit_of_the_stored_profile_is_logged_and_the_former_receiver_is_told(fleet):
+    fleet.nodes[3].run("sed", "-i", "s,UTC,Asia/Dubai,; s,8080/report,&?new,", PROFILE)
+    fleet.nodes[3].run("richtfest", "apply", "--node")
+    assert any("node.timezone: UTC -> Asia/Dubai" in entry["message"] for entry in fleet.audit(3))
+    assert [event["machine"] for event in fleet.reports.find("audit/report-url")] == ["n3"]
 
 
 def test_a_former_admins_account_stays_under_watch(fleet):
@@ -423,7 +402,8 @@ def test_a_reboot_counts_only_when_the_new_system_is_confirmed(fleet):
 
 def test_requests_need_the_nodes_consent(fleet):
     node, before = fleet.nodes[1], fleet.profiles()[0]
-    node.run("richtfest", "apply", "-", input=before.replace("fleet: true", "fleet: false"))
+    done = node.run("richtfest", "apply", "-", input=before.replace("fleet: true", "fleet: false"))
+    assert "refuse fleet requests" in done.stdout
     assert "password is required" in serve(fleet, envelope(fleet)).stderr
     assert "access.fleet" in fleet.station.rows("pull", status=3)["n1"]["message"]
     node.run("richtfest", "apply", "-", input=before)
@@ -534,7 +514,6 @@ def test_a_cluster_is_changed_through_its_leader(fleet, cluster, files):
     assert {entry["admin"] for entry in fleet.audit(6) if entry["action"] == "login"} == {"anna"}  # not the members
 
 
-@pytest.mark.slow
 def test_an_admin_is_removed_from_a_cluster(fleet, cluster):
     fleet.file(5).write_text(OWN.format(5))
     assert "in no profile here" in fleet.station.rows("status", "--only=n5", status=3)["n6"]["problems"][0]["message"]
