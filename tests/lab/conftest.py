@@ -28,6 +28,7 @@ from richtfest_lab.nodes.kept import Kept
 from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.suite import IMAGES, ISO, KEPT, LOGS, PROGRAM, ROOT, Lab
 from richtfest_lab.vm.machine import free_port
+from richtfest_lab.vm.tpm import Tpm
 
 pytest.register_assert_rewrite("identity_walk", "rehearsal_office", "rehearsal_person", "rehearsal_pool",
                                "rehearsal_swarm", "rehearsal_trial")
@@ -317,3 +318,13 @@ def model(model_cluster):
     model_cluster.reset()
     yield model_cluster
     model_cluster.check()
+
+
+@pytest.fixture
+def tpm(lab):
+    """The mainboard's."""
+    try:
+        with Tpm(lab.folder) as made:
+            yield made
+    except LabMissing as missing:
+        pytest.skip(str(missing))

@@ -28,8 +28,13 @@ def node(started):
     return started
 
 
+def transfer(node, direction, path):
+    lines = node.run("richtfest", "guest", direction, "box", path, "--json").stdout.splitlines()
+    assert [json.loads(line)["state"] for line in lines][-1] == "done"
+
+
 def import_disk(node, image):
-    node.run("richtfest", "guest", "import", "box", image)
+    transfer(node, "import", image)
     node.define()
 
 
@@ -110,7 +115,7 @@ def test_rollback_export_and_restore_keep_the_lineage(node):
     node.run("richtfest", "guest", "rollback", "box", "mine")
     node.save()
     node.run("mkdir", "-p", "/srv/export")
-    node.run("richtfest", "guest", "export", "box", "/srv/export")
+    transfer(node, "export", "/srv/export")
     node.run("richtfest", "guest", "delete", "box", "--with-its-disk")
     import_disk(node, "/srv/export/box.qcow2")
     node.save()

@@ -17,7 +17,6 @@ from richtfest_lab.nodes import small
 from richtfest_lab.nodes.node import COCKPIT, SSH, Node
 from richtfest_lab.vm.disks import GB, Disk
 from richtfest_lab.vm.machine import Spec, forwards, free_port
-from richtfest_lab.vm.tpm import Tpm
 
 from test_levels import ASSEMBLE
 
@@ -30,16 +29,6 @@ MARK = "/var/lib/libvirt/images/mark"
 PEER = "laptop"
 PRIVATE = ("/var/lib/richtfest/private", "/var/lib/libvirt/swtpm", "/var/lib/libvirt/qemu/nvram", "/etc/richtfest")
 BENCH_SECONDS, RUN_SECONDS, HEAL_SECONDS = 900, 600, 900
-
-
-@pytest.fixture
-def tpm(lab):
-    """The mainboard's."""
-    try:
-        with Tpm(lab.folder) as made:
-            yield made
-    except LabMissing as missing:
-        pytest.skip(str(missing))
 
 
 @pytest.fixture

@@ -450,6 +450,8 @@ def test_drain_moves_what_it_can_and_hands_over_the_lead(pair):
     assert node.state("other") == "running" and node.bundle()["leader"] == rest.name
     assert node.richtfest("cluster", "drain", node.name, "--drop-snapshots").stdout.endswith("is drained\n")
     assert rest.state("other") == "running"
+    lines = node.richtfest("cluster", "drain", node.name, "--json").stdout.splitlines()
+    assert [json.loads(line)["state"] for line in lines][-1] == "done"
     pair.sync()
     assert_runs_on(pair, rest, boots=1)
     assert_refused(pair, "is drained")
