@@ -116,6 +116,7 @@ def os_disk(folder: str, iso: str, key: Key) -> Disk:
     files = {
         "/etc/hostname": (0o644, "provider-os\n"),
         "/etc/cloud/cloud-init.disabled": (0o644, "disabled\n"),
+        "/etc/systemd/system/richtfest-begin-again.service": (0o644, ""),  # masked, or it deletes the host key
         "/etc/resolv.conf": (0o644, f"nameserver {NAMESERVER}\n"),
         "/etc/systemd/network/10-public.network": (0o644, PUBLIC_CONFIG),
         "/etc/systemd/network/10-private.network": (0o644, PRIVATE_CONFIG),
