@@ -15,6 +15,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -119,7 +120,7 @@ static void print_result(const json_t *result)
 {
     const char *left = rf_json_string(result, "rebooted");
     if (!result)
-        printf("| the command was interrupted on the node\nexit %d\n", RF_FAILED);
+        printf("| the command was interrupted on the node, or its disk is full\nexit %d\n", RF_FAILED);
     else if (left && !has_returned(left))
         puts("rebooting");
     else if (left && booted_with("richtfest.fallback"))
@@ -149,11 +150,15 @@ int rf_fleet_job_follow(const struct rf_fleet_request *request, rf_error **err)
     return 0;
 }
 
-static int execute(const char *const *argv)
+static int execute(const char *const *argv, FILE *output)
 {
+    RF_CLEANUP(posix_spawn_file_actions_destroy) posix_spawn_file_actions_t actions;
     int status = -1;
     pid_t pid;
-    if (posix_spawn(&pid, PROGRAM, NULL, NULL, (char *const *)argv, environ) == 0)
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, fileno(output), STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, fileno(output), STDERR_FILENO);
+    if (posix_spawn(&pid, PROGRAM, &actions, NULL, (char *const *)argv, environ) == 0)
         TEMP_FAILURE_RETRY(waitpid(pid, &status, 0));
     return WIFEXITED(status) ? WEXITSTATUS(status) : RF_FAILED;
 }
@@ -167,10 +172,10 @@ static int reboot_if_switched(void)
     rf_autojson json_t *roots = json_loads(text, 0, NULL);
     return json_equal(json_object_get(roots, "running"), json_object_get(roots, "default"))
                ? RF_OK
-               : execute(RF_ARGV("richtfest", "reboot"));
+               : execute(RF_ARGV("richtfest", "reboot"), stdout);
 }
 
-static int perform(const struct rf_fleet_request *request)
+static int perform(const struct rf_fleet_request *request, FILE *output)
 {
     rf_autotemporary char *payload = rf_fleet_job_payload(request);
     rf_autofree char *name = request->action->payload == RF_PAYLOAD_NAME ? rf_read_line(payload) : NULL;
@@ -182,7 +187,21 @@ static int perform(const struct rf_fleet_request *request)
     if (request->action->replaces)
         rf_argv_list(&argv, RF_ARGV("--replaces", request->replaces));
     rf_argv_add(&argv, NULL);
-    return execute(argv.words);
+    return execute(argv.words, output);
+}
+
+int rf_fleet_job_read(const struct rf_fleet_request *request, rf_error **err)
+{
+    rf_autofile FILE *output = fdopen(memfd_create("answer", MFD_CLOEXEC), "r");
+    if (!output)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot buffer the answer");
+    puts("accepted");
+    fflush(stdout);
+    const int code = perform(request, output);
+    rewind(output);
+    relay(output, true);
+    printf("exit %d\n", code);
+    return 0;
 }
 
 static void ignore(int number)
@@ -199,9 +218,9 @@ int rf_fleet_job_work(const char *id, rf_error **err)
     sigaction(SIGTERM, &(struct sigaction){.sa_handler = ignore, .sa_flags = SA_RESTART}, NULL);
     if (rf_read_file(path, RESULT_MAX, &line, NULL, err) < 0 || rf_fleet_request_parse(line, &request, err) < 0)
         return -1;
-    int code = perform(&request);
+    int code = perform(&request, stdout);
     if (code == RF_OK && request.action->applies)
-        code = execute(RF_ARGV("richtfest", "apply", "--node"));
+        code = execute(RF_ARGV("richtfest", "apply", "--node"), stdout);
     if (code == RF_OK && request.action->switches)
         code = reboot_if_switched();
     rf_autofree char *message = rf_format("fleet %s failed with exit status %d", request.action->name, code);

@@ -15,15 +15,15 @@ enum { REQUEST_MAX = 1024, CLOCK_SKEW = 3600 };
 static const struct rf_fleet_action actions[] = {
     {"plan", {"plan"}, .payload = RF_PAYLOAD_PROFILE},
     {"apply", {"apply"}, RF_PAYLOAD_PROFILE, .replaces = true},
-    {"pull", .words = {"profile", "show"}},
+    {"pull", .words = {"profile", "show"}, .reads = true},
     {"update", .words = {"update"}},
     {"update-reboot", .words = {"update", "--reboot"}},
     {"backup", .words = {"backup", "run"}},
     {"deploy", {"root", "deploy"}, .payload = RF_PAYLOAD_ISO},
     {"deploy-reboot", {"root", "deploy"}, RF_PAYLOAD_ISO, .switches = true},
     {"revoke", {"admin", "revoke", "--yes", "--"}, RF_PAYLOAD_NAME, .applies = true},
-    {"audit", .words = {"audit", "--raw"}},
-    {"events", .words = {"events", "--json", "--limit=10000"}},
+    {"audit", .words = {"audit", "--raw"}, .reads = true},
+    {"events", .words = {"events", "--json", "--limit=10000"}, .reads = true},
 };
 
 static const uint64_t payload_max[] =

@@ -21,6 +21,7 @@ struct rf_fleet_action {
     enum rf_fleet_payload payload;
     bool replaces; /* the stored profile */
     bool switches; /* reboots afterwards if another boot environment is the default then */
+    bool reads;    /* is answered directly, without a unit or record */
     bool applies;  /* takes effect only with a run of the stored profile, which follows */
 };
 

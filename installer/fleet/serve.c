@@ -82,7 +82,7 @@ static int check_profile(const char *path, const char *user, const struct rf_fle
 static int start_once(const struct rf_fleet_request *request, const char *user,
                       const struct rf_fleet_envelope *envelope, const json_t *actor, rf_error **err)
 {
-    rf_autofree char *name = rf_format(RF_RUN_DIR "/actors/%s.lock", request->id);
+    rf_autofree char *name = rf_format(RF_RUN_DIR "/actors/%s.lock", request->action->reads ? "read" : request->id);
     rf_autolock struct rf_lock lock = {0};
     if (rf_make_dirs(RF_RUN_DIR "/actors", 0700, err) < 0 ||
         rf_lock_take(name, "richtfest fleet serve", NULL, NULL, &lock, NULL, err) < 0)
@@ -96,7 +96,7 @@ static int start_once(const struct rf_fleet_request *request, const char *user,
         (request->action->payload == RF_PAYLOAD_PROFILE && check_profile(payload, user, envelope, err) < 0))
         return -1;
     rf_audit_record(actor, "fleet", message);
-    if (rf_fleet_job_start(request, actor, err) < 0)
+    if (!request->action->reads && rf_fleet_job_start(request, actor, err) < 0)
         return -1;
     free(RF_STEAL(payload));
     return 0;
@@ -121,7 +121,7 @@ int rf_fleet_serve(const rf_profile *profile, const char *user, rf_error **err)
     rf_autoerror rf_error *refusal = NULL;
     struct rf_fleet_request request;
     if (admit(profile, user, &request, &refusal) == 0)
-        return rf_fleet_job_follow(&request, err);
+        return request.action->reads ? rf_fleet_job_read(&request, err) : rf_fleet_job_follow(&request, err);
     rf_autofree char *why = rf_error_text(refusal), *message = rf_format("refused a fleet request: %s", why);
     rf_audit_record(NULL, "fleet-refused", message);
     return rf_fail(err, rf_error_code(refusal), "%s", why);

@@ -197,6 +197,8 @@ static int converse(struct answer *answer, const char *input, rf_error **err)
         answer->declined = !answer->accepted && call.status != RF_SSH_LOST;
         if (!answer->accepted)
             return rf_fail(err, RF_FAILED, "%s", call.complaint ?: "it did not answer the request");
+        if (answer->known && answer->task->request.action->reads) /* a second answer may differ */
+            return rf_fail(err, RF_FAILED, "its answer was cut off: %s", call.complaint ?: "repeat the command");
         if (deadline <= 0 || answer->known > known)
             deadline = rf_now() + batch->patience;
         if (rf_now() > deadline)
