@@ -64,7 +64,9 @@ static char *finding(const struct rf_audit_check *check)
         rf_append(&text, "; its audit log lacks the entries before number %lld, too few for a rotation",
                   chain->start.number);
     if (!check->found && recorded(check, "number") && !rotated_past(check))
-        rf_append(&text, "; its audit log no longer has entry %lld, which this workstation has seen",
+        rf_append(&text,
+                  "; its audit log no longer has entry %lld, which this workstation has seen (a reinstallation also "
+                  "causes this)",
                   recorded(check, "number"));
     return text ? rf_strdup(text + strlen("; ")) : NULL;
 }

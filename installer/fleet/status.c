@@ -302,3 +302,12 @@ const char *rf_fleet_row_worse(const json_t *before, const json_t *after)
     }
     return NULL;
 }
+
+const char *rf_fleet_row_alert(const json_t *row, const char *key)
+{
+    const json_t *problems = json_object_get(row, "problems");
+    for (size_t i = 0; i < json_array_size(problems); i++)
+        if (strcmp(rf_json_string(json_array_get(problems, i), "key"), key) == 0)
+            return rf_json_string(json_array_get(problems, i), "message");
+    return NULL;
+}

@@ -21,3 +21,6 @@ json_t *rf_fleet_rows(const struct rf_fleet *fleet);
 
 /* The message of a problem that stops a rollout and that `before` lacks, borrowed from `after`; or NULL. Pure. */
 const char *rf_fleet_row_worse(const json_t *before, const json_t *after);
+
+/* The message of the row's problem with this key, or NULL. Borrowed. */
+const char *rf_fleet_row_alert(const json_t *row, const char *key);

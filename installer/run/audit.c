@@ -9,6 +9,7 @@
 #include "installer/run/actor.h"
 #include "installer/run/audit_delivery.h"
 #include "installer/run/audit_log.h"
+#include "installer/run/audit_unwritten.h"
 #include "postinstall/harden/lockout.h"
 
 #include <stdarg.h>
@@ -41,7 +42,7 @@ static void emit(const char *step, const char *message)
     rf_emit(events, &(struct rf_event){.step = step, .state = RF_DONE, .message = message, .seconds = -1});
 }
 
-void rf_audit_record(const json_t *actor, const char *action, const char *message)
+bool rf_audit_record(const json_t *actor, const char *action, const char *message)
 {
     rf_autofree char *text = rf_printable(rf_format("%.2000s", message));
     rf_autojson json_t *entry = json_pack("{s:s,s:s}", "action", action, "message", text);
@@ -49,14 +50,22 @@ void rf_audit_record(const json_t *actor, const char *action, const char *messag
     json_object_update_new(entry, actor ? json_copy((json_t *)actor) : rf_actor());
     rf_audit_append(RF_STATE_DIR, entry, &error);
     rf_autofree char *why = rf_error_text(error);
-    if (why)
-        fprintf(stderr, "richtfest: warning: the audit log lacks this action: %s\n", why);
+    if (!why)
+        return true;
+    fprintf(stderr, "richtfest: warning: the audit log lacks this action: %s\n", why);
+    rf_audit_unwritten_mark();
+    return false;
 }
 
 int rf_audit_send(rf_error **err)
 {
     rf_autoprofile rf_profile *profile = rf_audit_read_profile(RF_STATE_PROFILE);
     return profile && profile->report.url ? rf_audit_deliver(profile, err) : 0;
+}
+
+static json_t *problem(const char *key, const char *message, bool fails)
+{
+    return message ? json_pack("{s:s,s:s,s:b}", "key", key, "message", message, "fails", fails) : NULL;
 }
 
 json_t *rf_audit_status(const rf_profile *profile)
@@ -69,10 +78,9 @@ json_t *rf_audit_status(const rf_profile *profile)
     rf_autofree char *message = rf_format("entries of the audit log before number %s are missing or altered; find the "
                                           "cause, then run 'sudo richtfest audit --acknowledge'",
                                           gap ?: "");
-    return json_pack("{s:[o*,o*]}", "problems",
-                     gap ? json_pack("{s:s,s:s,s:b}", "key", "audit/gap", "message", message, "fails", true) : NULL,
-                     overdue ? json_pack("{s:s,s:s,s:b}", "key", "audit/delivery", "message", overdue, "fails", false)
-                             : NULL);
+    rf_autofree char *unwritten = rf_audit_unwritten();
+    return json_pack("{s:[o*,o*,o*]}", "problems", problem(RF_AUDIT_UNWRITTEN, unwritten, true),
+                     problem("audit/gap", gap ? message : NULL, true), problem("audit/delivery", overdue, false));
 }
 
 void rf_audit(const char *action, const char *format, ...)

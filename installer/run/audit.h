@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Records who did what. A failure to record is a warning on standard error, because repairs must work on a full disk. */
+/* Records who did what. A failure to record only warns and raises an alert, because repairs must work on a full disk. */
 #pragma once
 
 #include "base/core/json.h"
 #include "profiles/schema/profile.h"
 
-/* Adds an entry to the audit log. `actor` is as in actor.h; NULL means this process's. */
-void rf_audit_record(const json_t *actor, const char *action, const char *message);
+/* Adds an entry to the audit log, or returns false. `actor` is as in actor.h; NULL means this process's. */
+bool rf_audit_record(const json_t *actor, const char *action, const char *message);
 
 /* For commands that hand out or revoke secrets: also sends a `done` event for the step "audit/ACTION" to the journal,
  * the event log and report.url. Prints nothing to standard output. */

@@ -111,9 +111,15 @@ char *rf_audit_chain_gaps(const struct rf_audit_chain *chain, const json_t *know
     const bool uncounted = json_object_size(chain->gaps) == GAPS_MAX;
     char *text = NULL;
     size_t count = 0;
-    for (void *at = json_object_iter(chain->gaps); at; at = json_object_iter_next(chain->gaps, at))
-        if ((uncounted || !json_object_get(known, json_object_iter_key(at))) && ++count <= GAPS_SHOWN)
-            rf_append(&text, "%s%lld", text ? ", " : "", json_integer_value(json_object_iter_value(at)));
+    json_int_t last = 0;
+    for (void *at = json_object_iter(chain->gaps); at; at = json_object_iter_next(chain->gaps, at)) {
+        const json_int_t number = json_integer_value(json_object_iter_value(at));
+        if (number == last || (!uncounted && json_object_get(known, json_object_iter_key(at))))
+            continue;
+        last = number;
+        if (++count <= GAPS_SHOWN)
+            rf_append(&text, "%s%lld", text ? ", " : "", number);
+    }
     if (count > GAPS_SHOWN)
         rf_append(&text, " and %zu others", count - GAPS_SHOWN);
     return text;

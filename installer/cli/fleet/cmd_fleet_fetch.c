@@ -5,7 +5,9 @@
 #include "base/core/printable.h"
 #include "installer/cli/fleet/fleet_command.h"
 #include "installer/fleet/audit_check.h"
+#include "installer/fleet/status.h"
 #include "installer/run/audit_log.h"
+#include "installer/run/audit_unwritten.h"
 
 #include <string.h>
 
@@ -32,6 +34,9 @@ static json_t *show_audit(const struct rf_fleet_command *command, struct rf_flee
         rf_autofree char *text = rf_audit_entry_text(json_array_get(entries, i));
         printf("%s  %s\n", task->node->id, text);
     }
+    const char *unwritten = rf_fleet_row_alert(task->node->row, RF_AUDIT_UNWRITTEN);
+    if (unwritten && !task->failure)
+        rf_fleet_task_fail(task, "%s", unwritten);
     if (warning)
         fprintf(stderr, "richtfest: warning: %s: %s\n", task->node->id, warning);
     return command->options.json ? json_pack("{s:O,s:s*}", "entries", entries, "warning", warning) : NULL;

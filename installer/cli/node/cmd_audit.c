@@ -10,6 +10,7 @@
 #include "installer/run/audit.h"
 #include "installer/run/audit_delivery.h"
 #include "installer/run/audit_log.h"
+#include "installer/run/audit_unwritten.h"
 #include "profiles/schema/sshkey.h"
 
 #include <fnmatch.h>
@@ -73,6 +74,7 @@ static void acknowledge(void)
     rf_autofree char *message = rf_format("acknowledged that report.url lacks entries %s", lost ?: "");
     if (lost && rf_remove_file(RF_AUDIT_LOST, NULL) == 0)
         rf_audit_record(NULL, "loss-acknowledged", message);
+    rf_audit_unwritten_acknowledge();
 }
 
 static int show(const struct rf_subcommand *self, int argc, char **argv)
@@ -98,9 +100,12 @@ static int show(const struct rf_subcommand *self, int argc, char **argv)
     rf_audit_chain_read(&chain, lines);
     print_entries(&chain, options.json);
     rf_autofree char *gap = rf_audit_chain_gaps(&chain, chain.acknowledged);
-    if (gap)
+    rf_autofree char *unwritten = rf_audit_unwritten();
+    if (unwritten)
+        rf_fail(&error, RF_FAILED, "%s", unwritten);
+    else if (gap)
         rf_fail(&error, RF_FAILED, "entries before number %s are missing or altered", gap);
-    return gap ? rf_say_error(error) : RF_OK;
+    return error ? rf_say_error(error) : RF_OK;
 }
 
 /* sshd gives PAM a line for each method that succeeded: "publickey TYPE BASE64". */
