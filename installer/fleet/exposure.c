@@ -63,7 +63,8 @@ static const char *former_owner(const struct rf_fleet_node *node, const json_t *
 static void add_reported(json_t *reasons, const struct rf_fleet_node *node, const json_t *keys, const char *name)
 {
     add_places(reasons, "it is in", json_object_get(node->trusted, "keys"), keys, name ?: former_owner(node, keys));
-    add_passwords(reasons, json_object_get(node->trusted, "readers"), (json_t *)keys);
+    if (!json_array_size(reasons)) /* a new password helps only once the key itself is gone */
+        add_passwords(reasons, json_object_get(node->trusted, "readers"), (json_t *)keys);
 }
 
 json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, const char *name)
@@ -127,12 +128,11 @@ bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, co
 
 json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys)
 {
-    const json_t *problems = json_object_get(node->row, "problems");
+    const char *old_password = rf_fleet_row_alert(node->row, "backup-key/old");
     rf_autojson json_t *listed = rf_keys_without_admin(node->trusted);
     json_t *texts = json_array();
-    for (size_t i = 0; i < json_array_size(problems); i++)
-        if (strcmp(rf_json_string(json_array_get(problems, i), "key"), "backup-key/old") == 0)
-            add(texts, "left to do:", rf_json_string(json_array_get(problems, i), "message"));
+    if (old_password)
+        add(texts, "left to do:", old_password);
     for (size_t i = 0; i < json_array_size(listed); i++) {
         const char *key = rf_json_string(json_array_get(listed, i), "key"),
                    *where = rf_json_string(json_array_get(listed, i), "where");

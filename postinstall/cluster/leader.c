@@ -68,10 +68,11 @@ static int check_majority(const rf_cluster *cluster, rf_runner *runner, const st
     rf_autofree char *why = rf_error_text(error);
     if (!absent)
         return 0;
-    return rf_fail(err, RF_FAILED,
-                   "%s; start %s or, if it is lost for good, run `richtfest cluster ticket %s --replace`, which marks "
-                   "its unreplicated guests as lost",
-                   why, absent, absent);
+    return rf_fail(
+        err, RF_FAILED,
+        "%s; start or repair %s or, if it is lost for good, run `richtfest cluster ticket %s --replace`, which marks "
+        "its unreplicated guests as lost",
+        why, absent, absent);
 }
 
 static void tidy(json_t *bundle, const json_t *answers)

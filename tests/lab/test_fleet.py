@@ -282,6 +282,31 @@ def test_an_undelivered_audit_log_raises_an_alert(fleet):
     assert "audit/delivery" in raised and "audit/" not in alerts()
 
 
+@contextlib.contextmanager
+def full_state_disk(node):
+    node.run("sh", "-ec", f"mkdir -p /run/full; mount -t tmpfs -o size=16m,mode=755 none /run/full; "
+                          f"cp -a {STATE}/. /run/full; mount --bind /run/full {STATE}; ! cat /dev/zero >{STATE}/fill")
+    try:
+        yield
+    finally:
+        node.run("umount", "--lazy", STATE, "/run/full")
+        node.run("systemctl", "restart", "richtfest-audit.path")
+
+
+def test_a_full_node_answers_reads_and_reports_unlogged_actions(fleet):
+    station, node = fleet.station, fleet.nodes[2]
+    with full_state_disk(node):
+        assert station.results("pull", "--only=n2") == {"n2": "done"}
+        assert "audit/unwritten" in node.run("richtfest", "alerts", "list", "--json", check=False).stdout
+        node.run("richtfest", "audit", "--acknowledge", check=False)
+        row = station.rows("audit", "--only=n2", "--acknowledge", status=3)["n2"]
+        assert row["entries"] and "could not be written" in row["message"]
+    assert node.run("richtfest", "audit", check=False).returncode == 3
+    node.run("richtfest", "audit", "--acknowledge")
+    assert fleet.audit(2)[-1]["action"] == "loss-acknowledged"
+    station.run("audit", "--only=n2", "--acknowledge")
+
+
 def test_a_nodes_error_names_the_shared_file(fleet):
     with (fleet.station.directory / "base.yaml").open("a") as shared:
         shared.write("guests: [{name: web, recipe: unheard-of}]\n")
@@ -518,6 +543,9 @@ def test_an_admin_is_removed_from_a_cluster(fleet, cluster):
     fleet.file(5).write_text(OWN.format(5))
     assert "in no profile here" in fleet.station.rows("status", "--only=n5", status=3)["n6"]["problems"][0]["message"]
     fleet.file(5).write_text(OWN.format(5) + CLUSTER)
+    with offline(fleet, 5):
+        message = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", status=3)["n6"]["message"]
+    assert "leader" in message and "bernd.age" not in message
     rows = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", "--wait=120", "--replace-secrets")
     assert [(row["result"], row.get("secrets_replaced")) for row in rows.values()] == [("done", True), ("done", None)]
     assert all("Permission denied" in fleet.ssh("true", "bernd", number).stderr for number in (5, 6))

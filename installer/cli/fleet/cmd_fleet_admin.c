@@ -198,7 +198,8 @@ static bool awaits_leader(const struct removal *self, const struct rf_fleet_task
 {
     FOR_TASKS(task, self)
     {
-        if (!member->payload && json_object_get(member->node->peers, task->node->id) && task->payload && !task->failure)
+        if (!member->payload && json_object_get(member->node->peers, task->node->id) && !follows_leader(task->node) &&
+            !task->failure)
             return true;
     }
     return false;
@@ -209,7 +210,7 @@ static void ask_again(void *data, size_t index)
     const struct removal *self = data;
     const struct rf_fleet_batch *batch = &self->command.batch;
     const struct rf_fleet_task *task = &batch->tasks[index];
-    const double deadline = rf_now() + (awaits_leader(self, task) ? batch->patience : 0);
+    const double deadline = rf_now() + (follows_leader(task->node) && awaits_leader(self, task) ? batch->patience : 0);
     if (task->state == RF_TASK_UNCHANGED || rf_fleet_row_is(task->node->row, "failed"))
         return;
     for (bool told = false;; told = true, sleep(RETRY_SECONDS)) {
@@ -245,6 +246,12 @@ static int lock_out(struct removal *self, rf_error **err)
         rf_fleet_command_change_all(&self->command, "apply", err) < 0)
         return -1;
     rf_fleet_parallel(fleet, fleet->count, ask_again, self);
+    FOR_TASKS(task, self)
+    {
+        if (task->state == RF_TASK_DONE && !task->payload && !awaits_leader(self, task))
+            rf_fleet_task_fail(
+                task, "it gets the change only from its cluster's leader, which has failed or is not selected");
+    }
     FOR_TASKS(task, self)
     {
         judge(self, task);

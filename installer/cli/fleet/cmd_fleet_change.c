@@ -54,7 +54,7 @@ static int plan_and_apply(const struct rf_subcommand *self, int argc, char **arg
         refused |= (task->node->problem && !task->node->unlisted) || (task->payload && task->failure);
     }
     if (refused && self == &rf_cmd_fleet_apply)
-        fputs("No node was changed. Correct the failed profiles, or leave them out with --except.\n", stderr);
+        fputs("No node was changed. Correct the failures, or leave those nodes out with --except.\n", stderr);
     return self == &rf_cmd_fleet_plan || refused ? rf_fleet_command_end(&command, plans)
                                                  : roll_out(&command, "apply", plans);
 }

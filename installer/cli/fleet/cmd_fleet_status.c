@@ -70,7 +70,10 @@ static void warn_if_unknown(const struct rf_fleet *fleet, const char *key)
             lists(json_object_get(node->trusted, "keys"), key) ||
             lists(json_object_get(node->trusted, "disabled"), key))
             return;
-    fprintf(stderr, "richtfest: warning: no profile or node has a record of %s; check the fingerprint\n", key);
+    fprintf(stderr,
+            "richtfest: warning: %s is unknown to the selected profiles and the nodes that answered; check the "
+            "fingerprint\n",
+            key);
 }
 
 static void keep_exposed(const struct rf_fleet *fleet, const struct rf_argv *fingerprints, json_t *rows)
