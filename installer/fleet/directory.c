@@ -4,6 +4,7 @@
 #include "base/core/printable.h"
 #include "installer/fleet/conflicts.h"
 #include "installer/fleet/inventory.h"
+#include "installer/run/keep_profile.h"
 #include "installer/status/trusted_keys.h"
 #include "profiles/drift.h"
 #include "profiles/yaml/yaml.h"
@@ -20,6 +21,7 @@ struct loader {
     struct rf_conflicts conflicts;
     rf_problems warnings;
     size_t strays;
+    json_t *invalid; /* {ID: FILE} of the profiles with errors */
     json_t *primary; /* {ID: {"host", "digests"}} of the *.yaml and *.yml files at the top */
 };
 
@@ -28,6 +30,7 @@ static void loader_clear(struct loader *self)
     rf_conflicts_clear(&self->conflicts);
     rf_problems_clear(&self->warnings);
     json_decref(self->primary);
+    json_decref(self->invalid);
 }
 
 static void add_problem(struct rf_fleet *fleet, const char *path, const char *text)
@@ -65,7 +68,8 @@ static bool resembles_profile(const char *path)
                (strstr(text, "richtfest:") || strstr(text, "\"richtfest\":") || strlen(text) != size);
     const rf_node *node = rf_node_child(root, "node");
     return (node && rf_node_child(node, "id")) ||
-           (rf_node_child(root, "richtfest") && (rf_node_child(root, "include") || rf_node_child(root, "storage")));
+           (rf_node_child(root, "richtfest") &&
+            (node || rf_node_child(root, "include") || rf_node_child(root, "storage")));
 }
 
 static void leave_out(struct loader *self, const char *id, const char *path, const char *why)
@@ -92,6 +96,13 @@ static void add_copy(struct loader *self, const rf_profile *profile)
         leave_out(self, NULL, profile->file, why);
 }
 
+static void remember_invalid(struct loader *self, const char *path)
+{
+    rf_autosecret char *text = NULL;
+    rf_autofree char *id = rf_read_file(path, RF_PROFILE_MAX, &text, NULL, NULL) < 0 ? NULL : rf_profile_node_id(text);
+    json_object_set_new(self->invalid, id, json_string(path));
+}
+
 static void add_file(struct loader *self, const char *path, bool primary)
 {
     rf_autoproblems rf_problems problems = {0};
@@ -100,6 +111,7 @@ static void add_file(struct loader *self, const char *path, bool primary)
     rf_profile_load(path, &profile, &problems, &error);
     if (!profile) {
         rf_autofree char *text = rf_error_text(error) ?: rf_problems_text(&problems);
+        remember_invalid(self, path);
         if (primary ? !rf_profile_is_shared_file(path) : resembles_profile(path))
             add_problem(self->fleet, path, text);
         else
@@ -141,9 +153,11 @@ static void check_known_hosts(struct loader *self)
     rf_read_file(path, KNOWN_HOSTS_MAX, &text, NULL, NULL);
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
         const char *id = strsep(&line, " \t");
+        const char *file = rf_json_string(self->invalid, id);
+        rf_autofree char *why = file ? rf_format("its profile is invalid; run 'richtfest check %s'", file) : NULL;
         if (*id && !id[strspn(id, "abcdefghijklmnopqrstuvwxyz0123456789-")] && !json_object_get(ids, id))
             leave_out(self, id, path,
-                      "no valid profile has this node; if it is retired, delete its line in known_hosts");
+                      why ?: "no valid profile has this node; if it is retired, delete its line in known_hosts");
         json_object_set(ids, id, json_true());
     }
 }
@@ -209,7 +223,7 @@ static void merge_duplicates(struct rf_fleet *fleet)
 
 int rf_fleet_load(struct rf_fleet *fleet, rf_error **err)
 {
-    RF_CLEANUP(loader_clear) struct loader self = {fleet, .primary = json_object()};
+    RF_CLEANUP(loader_clear) struct loader self = {fleet, .invalid = json_object(), .primary = json_object()};
     fleet->other_files = json_object();
     if (walk(&self, err) < 0)
         return -1;

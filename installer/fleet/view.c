@@ -219,6 +219,15 @@ int rf_fleet_month_order(const char *month)
     return strcmp(month, current);
 }
 
+static void key_check_summary(struct rf_html *html, json_t *totals, const json_t *check)
+{
+    json_object_update(totals, (json_t *)check);
+    rf_html_element(html, "p", totals, "As of {date}: {keys} may work on {exposed} of {asked} nodes.",
+                    "Stand {date}: {keys} kann auf {exposed} von {asked} Servern gelten.");
+    if (json_object_get(check, "left_out"))
+        rf_html_element(html, "p", totals, "Not checked:{left_out}", "Nicht geprüft:{left_out}");
+}
+
 char *rf_fleet_html(const json_t *rows, const struct rf_fleet_page *page)
 {
     static const struct rf_html_field exposure[] = {
@@ -235,10 +244,13 @@ char *rf_fleet_html(const json_t *rows, const struct rf_fleet_page *page)
     rf_html_element(&html, "h1", totals, title, translated);
     if (json_object_set_new(totals, "customer", json_string(page->customer)) == 0)
         rf_html_element(&html, "p", totals, "Customer: {customer}", "Kunde: {customer}");
-    rf_html_element(
-        &html, "p", totals,
-        "As of {date}: {failed} failed, {unhealthy} unhealthy, {warning} with warnings, {healthy} healthy.",
-        "Stand {date}: {failed} unbekannt, {unhealthy} gestört, {warning} mit Warnung, {healthy} in Ordnung.");
+    if (page->check)
+        key_check_summary(&html, totals, page->check);
+    else
+        rf_html_element(
+            &html, "p", totals,
+            "As of {date}: {failed} failed, {unhealthy} unhealthy, {warning} with warnings, {healthy} healthy.",
+            "Stand {date}: {failed} unbekannt, {unhealthy} gestört, {warning} mit Warnung, {healthy} in Ordnung.");
     if (page->month && rf_fleet_month_order(page->month) > 0)
         rf_html_element(&html, "p", NULL, "This month has not begun.", "Dieser Monat hat noch nicht begonnen.");
     else if (page->month && rf_fleet_month_order(page->month) == 0)

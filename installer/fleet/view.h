@@ -12,6 +12,7 @@ struct rf_fleet_page {
     bool report;          /* with a section for each node */
     const char *month;    /* of the rows' "month"; or NULL */
     const char *customer; /* or NULL */
+    const json_t *check;  /* of keys: {"keys", "exposed", "asked"} and perhaps "left_out"; or NULL */
 };
 
 /* Negative, zero or positive if the month ("2030-01") is over, is the current one, or has not begun. */

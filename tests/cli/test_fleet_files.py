@@ -78,6 +78,22 @@ def test_a_different_profile_with_the_same_id_is_listed(fleet):
     assert "south/florist.yaml" in fleet.rows("status", "--key=SHA256:" + "A" * 43, status=3)
 
 
+def test_an_incomplete_profile_is_named_with_its_error(fleet):
+    fleet.write("south/x.yaml", "richtfest: 1\nnode: {hostname: x.example}\n")
+    fleet.write("florist.yaml", "richtfest: 1\nnode: {id: b}\n")
+    fleet.write("known_hosts", f"b {fleet.bernd}\n")
+    assert "south/x.yaml" in fleet.rows("status", status=3)
+    assert "florist.yaml" in fleet.run("ssh", "b", status=1).stderr.splitlines()[-1]
+
+
+def test_the_page_of_a_key_check_says_what_was_checked(fleet):
+    fleet.add("a")
+    fleet.add("skipped")
+    key = "SHA256:" + "A" * 43
+    page = fleet.run("status", "--html", f"--key={key}", "--except=skipped", status=3).stdout
+    assert key in page and "1 of 1 nodes" in page and "Not checked: skipped" in page and "0 failed" not in page
+
+
 def test_an_invalid_profile_stops_apply_with_a_message(fleet):
     fleet.write("typo.yaml", "richtfest: 1\nnode: [")
     assert "No node was changed" in fleet.run("apply", "--yes", status=3).stderr

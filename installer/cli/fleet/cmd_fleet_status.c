@@ -91,6 +91,18 @@ static void keep_exposed(const struct rf_fleet *fleet, const struct rf_argv *fin
     rf_fleet_say_left_out(fleet);
 }
 
+/* A page for one customer must not name the others. */
+static json_t *key_check_of(const struct rf_fleet_command *command, const json_t *rows)
+{
+    const struct rf_fleet_options *options = &command->options;
+    const char *left_out = command->fleet.left_out;
+    json_t *keys = json_array();
+    for (size_t i = 0; i < options->keys.count; i++)
+        json_array_append_new(keys, json_string(options->keys.words[i]));
+    return json_pack("{s:o,s:I,s:I,s:s*}", "keys", keys, "exposed", (json_int_t)json_array_size(rows), "asked",
+                     (json_int_t)command->fleet.count, "left_out", options->customer ? NULL : left_out);
+}
+
 static void print_exposure(const json_t *rows, size_t asked)
 {
     printf("\nThe key may work on %zu of %zu nodes.\n", json_array_size(rows), asked);
@@ -118,9 +130,10 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_autojson json_t *rows = rf_fleet_rows(&command.fleet);
     if (options->keys.count)
         keep_exposed(&command.fleet, &options->keys, rows);
+    rf_autojson json_t *check = options->keys.count ? key_check_of(&command, rows) : NULL;
     const struct rf_fleet_page page = {strcmp(options->language ?: "", "de") == 0 ? RF_GERMAN : RF_ENGLISH,
                                        options->only.count || options->month || options->customer, options->month,
-                                       options->customer};
+                                       options->customer, check};
     rf_autofree char *text =
         options->html ? rf_fleet_html(rows, &page) : (options->json ? rf_json_text : rf_fleet_text)(rows);
     fputs(text, stdout);
