@@ -213,7 +213,7 @@ install-workstation: install-program
 	$(call copy,README.md CHANGELOG.md SECURITY.md CONTRIBUTING.md docs $(EXAMPLES),$(SHARE)/doc/richtfest)
 
 install-node-manual:
-	$(call copy,--exclude=docs/images docs,$(SHARE)/doc/richtfest)
+	$(call copy,--exclude=docs/images docs $(filter profiles/%,$(EXAMPLES)),$(SHARE)/doc/richtfest)
 
 install-help: $(PROGRAM)
 	$(PROGRAM) manual pages "$(SHARE)/man/man1"
