@@ -7,6 +7,7 @@
 #include "installer/engine/cluster_validate.h"
 #include "installer/engine/engine.h"
 #include "installer/engine/on_node.h"
+#include "installer/run/audit_profile.h"
 #include "installer/run/inputs.h"
 #include "postinstall/cluster/activate.h"
 #include "postinstall/cluster/bundle.h"
@@ -99,7 +100,10 @@ static int keep(struct rf_session *session, const rf_profile *profile, const cha
     if (!path)
         return 0;
     rf_emit_message(session->events, RF_PROGRESS, "%s is now this node's profile (%s)", profile->file, path);
-    return rf_write_file(path, profile->text, strlen(profile->text), 0600, err);
+    if (rf_write_file(path, profile->text, strlen(profile->text), 0600, err) < 0)
+        return -1;
+    rf_audit_profile("changed the profile:");
+    return 0;
 }
 
 static int found(struct rf_session *session, const rf_node_model *model, const char *path, rf_error **err)
