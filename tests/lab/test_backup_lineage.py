@@ -29,7 +29,7 @@ def node(started):
 
 
 def transfer(node, direction, path):
-    lines = node.run("richtfest", "guest", direction, "box", path, "--json").stdout.splitlines()
+    lines = node.run("sh", "-c", f"richtfest guest {direction} box {path} --json 2>/dev/null").stdout.splitlines()
     assert [json.loads(line)["state"] for line in lines][-1] == "done"
 
 
