@@ -69,6 +69,11 @@ static size_t add_admins(const rf_node_model *model, const json_t *facts, bool e
             continue;
         count += !is_true(known, "shut_out");
         rf_autofree char *id = rf_format("admin/%s", admin->asked->name);
+        if (is_true(known, "suspended")) {
+            rf_plan_add(plan, &rf_step_admin, admin, RF_PHASE_NODE, id,
+                        "Keep the account %s locked: its removal is unfinished", admin->asked->name);
+            continue;
+        }
         rf_autofree char *keys = rf_admin_keys(admin->asked);
         const bool shut_out = is_true(known, "shut_out");
         const bool current = same_digest(json_object_get(known, "keys"), keys) && !shut_out;

@@ -48,6 +48,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_fleet_audit,
     &rf_cmd_fleet_serve,
     &rf_cmd_fleet_work,
+    &rf_cmd_fleet_lock,
     &rf_cmd_status,
     &rf_cmd_handover,
     &rf_cmd_load,

@@ -63,7 +63,7 @@ extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer, rf_cmd
 extern const struct rf_subcommand rf_cmd_profile_flatten, rf_cmd_audit, rf_cmd_audit_login, rf_cmd_audit_send;
 extern const struct rf_subcommand rf_cmd_fleet_status, rf_cmd_fleet_trust, rf_cmd_fleet_plan, rf_cmd_fleet_apply,
     rf_cmd_fleet_pull, rf_cmd_fleet_update, rf_cmd_fleet_backup, rf_cmd_fleet_deploy, rf_cmd_fleet_audit,
-    rf_cmd_fleet_serve, rf_cmd_fleet_work, rf_cmd_fleet_ssh, rf_cmd_fleet_remove_admin;
+    rf_cmd_fleet_serve, rf_cmd_fleet_work, rf_cmd_fleet_lock, rf_cmd_fleet_ssh, rf_cmd_fleet_remove_admin;
 
 /* A row of the command table, or NULL after the last one. Defined in installer/cli/main.c. */
 const struct rf_subcommand *rf_command_at(size_t index);

@@ -91,11 +91,18 @@ const json_t *rf_fleet_former_admin(const struct rf_fleet_node *node, const char
     return json_object_get(json_object_get(node->trusted, "former"), name);
 }
 
+bool rf_fleet_has_admin(const struct rf_fleet_node *node, const char *name)
+{
+    rf_autojson json_t *places = json_array();
+    add_places(places, "", json_object_get(node->row, "admins"), NULL, name);
+    return json_array_size(places);
+}
+
 bool rf_fleet_removal_pending(const struct rf_fleet_node *node, const char *name)
 {
     const json_t *listed = json_object_get(node->trusted, "keys"), *unknown = json_object_get(node->trusted, "unknown");
     rf_autofree char *file = rf_format(RF_SSH_KEYS_DIR "/%s", name);
-    bool pending = json_is_true(json_object_get(node->row, "pending"));
+    bool pending = rf_fleet_has_admin(node, name) || json_is_true(json_object_get(node->row, "pending"));
     for (size_t i = 0; i < json_array_size(listed); i++)
         pending |= strcmp(rf_json_string(json_array_get(listed, i), "where") ?: "", file) == 0;
     for (size_t i = 0; i < json_array_size(unknown); i++)

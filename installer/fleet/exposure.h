@@ -11,6 +11,9 @@ json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, 
 /* NULL unless the node reports this former admin; otherwise whether it has replaced its secrets since. Borrowed. */
 const json_t *rf_fleet_former_admin(const struct rf_fleet_node *node, const char *name);
 
+/* Whether the node's stored profile lists this admin. */
+bool rf_fleet_has_admin(const struct rf_fleet_node *node, const char *name);
+
 /* Whether a key file of the profile's admin `name` is still installed, or a run or guest has yet to follow. */
 bool rf_fleet_removal_pending(const struct rf_fleet_node *node, const char *name);
 

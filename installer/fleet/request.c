@@ -21,6 +21,7 @@ static const struct rf_fleet_action actions[] = {
     {"backup", .words = {"backup", "run"}},
     {"deploy", {"root", "deploy"}, .payload = RF_PAYLOAD_ISO},
     {"deploy-reboot", {"root", "deploy"}, RF_PAYLOAD_ISO, .switches = true},
+    {"lock", {"fleet", "lock", "--"}, .payload = RF_PAYLOAD_NAME},
     {"revoke", {"admin", "revoke", "--yes", "--"}, RF_PAYLOAD_NAME, .applies = true},
     {"audit", .words = {"audit", "--raw"}, .reads = true},
     {"events", .words = {"events", "--json", "--limit=10000"}, .reads = true},

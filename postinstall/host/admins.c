@@ -140,6 +140,12 @@ bool rf_admin_shut_out(const char *root, const char *name)
     return known && (!account_exists(&admin) || locked(&admin) || !group_has(&admin, ADMIN_GROUP));
 }
 
+bool rf_admin_suspended(const char *root, const char *name)
+{
+    rf_autofree char *path = rf_format("%s" RF_ADMIN_SUSPENDED, root, name);
+    return rf_exists(path);
+}
+
 static char *keys_path(const struct rf_node_admin *admin)
 {
     return rf_node_path(admin->node, "%s/%s", RF_SSH_KEYS_DIR, admin->asked->name);
@@ -151,8 +157,9 @@ static enum rf_probe admin_probe(struct rf_step_env *env, const void *arg, rf_er
     (void)err;
     const struct rf_node_admin *admin = arg;
     rf_autofree char *path = keys_path(admin), *keys = rf_admin_keys(admin->asked);
-    const bool done = account_exists(admin) && holds(path, keys) && !locked(admin) && group_has(admin, ADMIN_GROUP) &&
-                      !group_has(admin, LIBVIRT_GROUP);
+    const bool suspended = rf_admin_suspended(admin->node->root, admin->asked->name);
+    const bool done = account_exists(admin) && holds(path, keys) && locked(admin) == suspended &&
+                      group_has(admin, ADMIN_GROUP) != suspended && !group_has(admin, LIBVIRT_GROUP);
     return done ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
@@ -161,6 +168,16 @@ static int leave_group(struct rf_step_env *env, const struct rf_node_admin *admi
     if (!group_has(admin, group))
         return 0;
     return rf_run_argv(env->runner, RF_ARGV("gpasswd", "--delete", admin->asked->name, group), err);
+}
+
+static int lock_account(struct rf_step_env *env, const struct rf_node_admin *admin, rf_error **err)
+{
+    const char *name = admin->asked->name;
+    if (!account_exists(admin))
+        return 0;
+    if (rf_run_argv(env->runner, RF_ARGV("usermod", "--expiredate", LOCKED_DAY, name), err) < 0)
+        return -1;
+    return leave_group(env, admin, ADMIN_GROUP, err) < 0 ? -1 : leave_group(env, admin, LIBVIRT_GROUP, err);
 }
 
 /* A full disk must not keep a key valid, so this cannot fail. */
@@ -205,8 +222,11 @@ static int admin_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     remember_keys(admin);
     if (rf_make_dirs(directory, 0755, err) < 0 || rf_write_file(path, keys, strlen(keys), 0644, err) < 0)
         return -1;
-    if ((!account_exists(admin) || locked(admin)) && open_account(env, admin, err) < 0)
+    const bool suspended = rf_admin_suspended(admin->node->root, name);
+    if ((!account_exists(admin) || (locked(admin) && !suspended)) && open_account(env, admin, err) < 0)
         return -1;
+    if (suspended)
+        return lock_account(env, admin, err);
     if (!group_has(admin, ADMIN_GROUP) &&
         rf_run_argv(env->runner, RF_ARGV("usermod", "--append", "--groups", ADMIN_GROUP, name), err) < 0)
         return -1;
@@ -281,18 +301,36 @@ int rf_admin_mark_revoked(const rf_node_model *model, const char *name, rf_error
     return json_object_get(former, name) ? rf_write_file(path, "", 0, 0600, err) : 0;
 }
 
-static int lock_account(struct rf_step_env *env, const struct rf_node_admin *admin, rf_error **err)
+int rf_admin_suspend(struct rf_step_env *env, const rf_node_model *model, const char *name, rf_error **err)
 {
-    const char *name = admin->asked->name;
-    if (!account_exists(admin))
-        return 0;
-    if (rf_run_argv(env->runner, RF_ARGV("usermod", "--expiredate", LOCKED_DAY, name), err) < 0)
-        return -1;
-    return leave_group(env, admin, ADMIN_GROUP, err) < 0 ? -1 : leave_group(env, admin, LIBVIRT_GROUP, err);
+    const struct rf_node_admin *admin = NULL;
+    bool someone_stays = false;
+    for (size_t i = 0; i < model->admins_count; i++)
+        if (strcmp(model->admins[i].asked->name, name) == 0)
+            admin = &model->admins[i];
+        else
+            someone_stays |= !rf_admin_shut_out(model->root, model->admins[i].asked->name);
+    if (!admin || !someone_stays)
+        return rf_fail(err, RF_BAD_MACHINE, admin ? "%s is the last admin who can log in" : "%s is not an admin", name);
+    rf_autofree char *path = rf_node_path(model, RF_ADMIN_SUSPENDED, name);
+    return rf_write_file(path, "", 0, 0600, err) < 0 ? -1 : admin_apply(env, admin, err);
+}
+
+static int check_not_all_suspended(const rf_node_model *model, rf_error **err)
+{
+    const char *name = NULL;
+    for (size_t i = 0; i < model->admins_count; i++)
+        if (!rf_admin_suspended(model->root, name = model->admins[i].asked->name))
+            return 0;
+    return name ? rf_fail(err, RF_BAD_MACHINE,
+                          "every admin in the profile is locked; add another, or delete " RF_ADMIN_SUSPENDED, name)
+                : 0;
 }
 
 static int old_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
+    if (check_not_all_suspended(arg, err) < 0)
+        return -1;
     for (char *name; (name = old_one(arg));) {
         rf_autofree char *held = name;
         const struct rf_admin asked = {.name = held};
@@ -300,8 +338,8 @@ static int old_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         rf_autofree char *path = keys_path(&admin);
         if (lock_account(env, &admin, err) < 0)
             return rf_wrap(err, "cannot lock the account of %s, who is no longer in the profile", held);
-        rf_autofree char *mark = revoked_path(arg, held);
-        if (rf_remove_file(mark, err) < 0)
+        rf_autofree char *mark = revoked_path(arg, held), *suspension = rf_node_path(arg, RF_ADMIN_SUSPENDED, held);
+        if (rf_remove_file(mark, err) < 0 || rf_remove_file(suspension, err) < 0)
             return -1;
         remember_keys(&admin);
         if (unlink(path) < 0)

@@ -14,6 +14,7 @@
 #define RF_SSH_KEYS_DIR "/etc/ssh/authorized_keys.d"
 /* By name, the keys that earlier profiles gave an admin, so that copies can be recognized. */
 #define RF_FORMER_KEYS_DIR RF_STATE_DIR "/former-keys"
+#define RF_ADMIN_SUSPENDED RF_STATE_DIR "/admin-%s.locked"
 #define RF_SSHD_CONFIG "/etc/ssh/sshd_config.d/10-richtfest.conf"
 
 /* Pure; the caller frees them. The image may ship the first one as RF_SSHD_CONFIG. */
@@ -50,3 +51,10 @@ json_t *rf_admins_former(const rf_node_model *model);
 
 /* Whether the account is missing, locked or without sudo below `root`, which rf_step_admin would undo. */
 bool rf_admin_shut_out(const char *root, const char *name);
+
+/* Locks the account of an admin whom the profile cannot lose yet, as in a cluster without a majority. Runs keep it
+ * locked until the admin has left the profile. Refuses the last admin. */
+int rf_admin_suspend(struct rf_step_env *env, const rf_node_model *model, const char *name, rf_error **err);
+
+/* Whether that lock is in force. */
+bool rf_admin_suspended(const char *root, const char *name);

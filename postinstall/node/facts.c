@@ -83,9 +83,10 @@ static json_t *admins_json(const char *root)
         json_t *digest = digest_of(root, keys);
         if (digest)
             json_object_set_new(admins, entry->d_name,
-                                json_pack("{s:o,s:b,s:b,s:o*}", "keys", digest, "handed_over", rf_exists(age), "ours",
-                                          rf_admin_keys_ours(keys), "shut_out",
-                                          rf_admin_shut_out(root, entry->d_name) ? json_true() : NULL));
+                                json_pack("{s:o,s:b,s:b,s:o*,s:o*}", "keys", digest, "handed_over", rf_exists(age),
+                                          "ours", rf_admin_keys_ours(keys), "shut_out",
+                                          rf_admin_shut_out(root, entry->d_name) ? json_true() : NULL, "suspended",
+                                          rf_admin_suspended(root, entry->d_name) ? json_true() : NULL));
     }
     return admins;
 }

@@ -218,6 +218,20 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     assert fleet.station.rows("status", "--key", fingerprint(spare)) == {}
 
 
+def test_a_lock_never_leaves_a_node_without_an_admin(fleet):
+    node = fleet.nodes[1]
+    node.run("richtfest", "fleet", "lock", "bernd")
+    assert "last admin" in node.run("richtfest", "fleet", "lock", "anna", check=False).stdout
+    fleet.share(["bernd"])
+    alone = subprocess.check_output([fleet.station.program, "profile", "flatten", fleet.file(1)], text=True)
+    both = fleet.profiles()[0]
+    assert "every admin" in node.run("richtfest", "apply", "-", input=alone, check=False).stdout
+    assert fleet.ssh("true").returncode == 0
+    node.run("rm", f"{STATE}/admin-bernd.locked")
+    node.run("richtfest", "apply", "-", input=both)
+    assert fleet.ssh("true", "bernd").returncode == 0
+
+
 def test_a_replaced_key_counts_while_it_decrypts_the_password(fleet):
     def exposure():
         rows = fleet.station.rows("status", "--only=n1", "--key", fingerprint(keys[0].public), status=None)
@@ -546,9 +560,17 @@ def test_an_admin_is_removed_from_a_cluster(fleet, cluster):
     with offline(fleet, 5):
         message = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", status=3)["n6"]["message"]
     assert "leader" in message and "bernd.age" not in message
+    assert [fleet.ssh("true", "bernd", number).returncode for number in (5, 6)] == [0, 255]
+    cluster[1].run("systemctl", "stop", "richtfest-cluster-ssh")
+    fleet.station.run("remove-admin", "bernd", *YES, "--only=n5.yaml", "--except=n6", status=3)  # no majority
+    cluster[1].run("systemctl", "start", "richtfest-cluster-ssh")
+    assert "Keep the account bernd locked" in cluster[0].run("richtfest", "apply", "--node").stdout
+    assert fleet.ssh("true", "bernd", 5).returncode == 255
     rows = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", "--wait=120", "--replace-secrets")
     assert [(row["result"], row.get("secrets_replaced")) for row in rows.values()] == [("done", True), ("done", None)]
     assert all("Permission denied" in fleet.ssh("true", "bernd", number).stderr for number in (5, 6))
+    assert any(entry["admin"] == "anna" and "node.admins[bernd]" in entry["message"] for entry in fleet.audit(5))
+    assert not any(node.path(f"{STATE}/admin-bernd.locked").exists() for node in cluster)
 
 
 @pytest.fixture(scope="module")

@@ -239,6 +239,27 @@ static void judge(const struct removal *self, struct rf_fleet_task *task)
         task->state = task->request.action ? RF_TASK_DONE : RF_TASK_UNCHANGED;
 }
 
+/* A cluster without its leader or a majority cannot change its profile, and may stay so for days. */
+static int lock_remaining(const struct removal *self, rf_error **err)
+{
+    const struct rf_fleet_batch *applied = &self->command.batch;
+    rf_autobatch struct rf_fleet_batch locks = {applied->fleet, .patience = applied->patience,
+                                                .read_seconds = applied->read_seconds};
+    rf_fleet_batch_open(&locks);
+    for (size_t i = 0; i < locks.fleet->count; i++)
+        if (rf_fleet_has_admin(locks.tasks[i].node, self->name))
+            locks.tasks[i].payload = rf_strdup(self->name);
+    if (rf_fleet_batch_run(&locks, "lock", err) < 0)
+        return -1;
+    for (const struct rf_fleet_task *task = locks.tasks; task < locks.tasks + locks.fleet->count; task++)
+        if (task->request.action && task->failure)
+            fprintf(stderr, "richtfest: warning: %s: cannot lock the account %s: %s\n", task->node->id, self->name,
+                    task->failure);
+        else if (task->request.action)
+            fprintf(stderr, "%s: the account %s is locked until it has left the profile\n", task->node->id, self->name);
+    return 0;
+}
+
 static int lock_out(struct removal *self, rf_error **err)
 {
     struct rf_fleet *fleet = &self->command.fleet;
@@ -256,7 +277,7 @@ static int lock_out(struct removal *self, rf_error **err)
     {
         judge(self, task);
     }
-    return 0;
+    return lock_remaining(self, err);
 }
 
 static void request_secrets(const struct removal *self, struct rf_fleet_task *task)

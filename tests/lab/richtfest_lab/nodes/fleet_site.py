@@ -44,6 +44,8 @@ class Fleet(Site):
         flat = subprocess.check_output([self.station.program, "profile", "flatten", self.file(number)], text=True)
         node = self.add(number, program, flat)
         node.start()
+        # A private copy, because an image build hard-links the shared file, which looks like an edit to the key check.
+        node.run("sh", "-ec", "touch /etc/ssh/sshd_config; systemctl restart ssh")
         if apply:
             node.run("richtfest", "apply", "--node")
         self.station.route(f"n{number}.test.example", f"192.0.2.{number}")
