@@ -39,8 +39,11 @@ static char *masked(const char *key, const char *value)
     return strstr(value, "://") && !repository ? rf_url_receiver(value) : rf_format("%.200s", value);
 }
 
-static json_t *shown(const char *key, const json_t *leaf)
+/* Without a repository, no default of the section applies. */
+static json_t *shown(const char *key, const json_t *leaf, const json_t *leaves)
 {
+    if (!leaf && fnmatch("backup.*", key, 0) == 0 && !json_object_get(leaves, "backup.repository"))
+        return json_string("(backups are off)");
     rf_autofree char *text = leaf ? rf_printable(masked(key, rf_json_string(leaf, "value"))) : NULL;
     return json_pack("s?", text);
 }
@@ -100,8 +103,8 @@ json_t *rf_profile_diff(const rf_node *before, const rf_node *after)
         const char *id = json_object_iter_key(at), *key = rf_json_string(json_object_iter_value(at), "key");
         const json_t *was = json_object_get(old, id), *is = json_object_get(now, id);
         if (!json_equal(was, is) && ((was && is) || !json_object_get(was ?: is, "order")))
-            json_array_append_new(
-                changes, json_pack("{s:s,s:o,s:o}", "key", key, "old", shown(key, was), "new", shown(key, is)));
+            json_array_append_new(changes, json_pack("{s:s,s:o,s:o}", "key", key, "old", shown(key, was, old), "new",
+                                                     shown(key, is, now)));
     }
     return changes;
 }

@@ -135,6 +135,8 @@ def test_the_plan_shows_values_but_no_tokens(fleet):
     assert "backup.keep.daily: 14 -> 1\n" in text and "would change: a" in text and "SECRET" not in text
     assert "access.ssh.from: 192.0.2.1, 192.0.2.2 -> 192.0.2.2, 192.0.2.1" in text
     assert text.count("a hidden part differs") == 3 and "yearly: 10 -> 0 (default)" in text
+    fleet.add("a")
+    assert "backup.keep.daily: 14 -> (backups are off)" in fleet.run("plan").stdout
 
 
 def test_a_hanging_node_is_named_and_given_up(fleet):
