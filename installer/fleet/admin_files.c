@@ -62,39 +62,25 @@ json_t *rf_fleet_admin_keys(const struct rf_fleet *fleet, const char *name)
     return keys;
 }
 
-void rf_fleet_admin_preview(const struct rf_fleet *fleet, const char *name, json_t *keys)
+static bool has_namesake(const json_t *listed, const char *name, const json_t *keys)
 {
-    for (void *at = json_object_iter(keys); at; at = json_object_iter_next(keys, at)) {
-        rf_autofree char *nodes = NULL, *key = rf_printable(rf_format("%.64s", json_object_iter_key(at)));
-        for (size_t i = 0, length = 0; i < fleet->count; i++) {
-            rf_autojson json_t *own = json_object();
-            collect(own, fleet->nodes[i].keys, name, NULL);
-            if (json_object_get(own, key))
-                rf_append_at(&nodes, &length, " %s", fleet->nodes[i].id);
-        }
-        fprintf(stderr, "%s has the key %s%s%s\n", name, key, nodes ? " in the profiles of" : "", nodes ?: "");
-        if (!nodes && rf_fleet_admin_owns(fleet, NULL, key))
-            fprintf(stderr, "  Another admin has it now. If it never belonged to %s, add --not-key %s\n", name, key);
-    }
+    rf_autojson json_t *own = json_object();
+    collect(own, listed, name, NULL);
+    for (void *at = json_object_iter(own); at; at = json_object_iter_next(own, at))
+        if (json_object_get(keys, json_object_iter_key(at)))
+            return false;
+    return json_object_size(own);
 }
 
-static void edit(const char *path, const char *name)
+int rf_fleet_admin_check_namesakes(const struct rf_fleet *fleet, const char *name, const json_t *keys, rf_error **err)
 {
-    rf_autoproblems rf_problems ignored = {0};
-    rf_autofree char *shown = rf_printable(rf_strdup(path));
-    rf_autosecret char *text = NULL;
-    struct stat status;
-    size_t size;
-    if (stat(path, &status) < 0 || rf_read_file(path, RF_PROFILE_MAX, &text, &size, NULL) < 0)
-        return;
-    rf_autonode rf_node *root = rf_yaml_read(path, text, size, &ignored);
-    const rf_node *entry = rf_admin_entry(root, name);
-    rf_autosecret char *edited = entry ? rf_admin_delete(text, root, entry) : NULL;
-    if (edited && rf_write_file(path, edited, strlen(edited), status.st_mode & ACCESSPERMS, NULL) == 0)
-        fprintf(stderr, "Deleted %s from %s.\n", name, shown);
-    else if (entry)
-        fprintf(stderr, "richtfest: warning: cannot edit %s; delete %s at line %u yourself\n", shown, name,
-                entry->line);
+    for (const struct rf_fleet_node *node = fleet->nodes; node < fleet->nodes + fleet->count; node++)
+        if (has_namesake(node->keys, name, keys) || has_namesake(json_object_get(node->row, "admins"), name, keys))
+            return rf_fail(err, RF_BAD_PROFILE,
+                           "--not-key excludes every key of %s on %s; if that is another person, add --except %s, "
+                           "otherwise run this once without --not-key",
+                           name, node->id, node->id);
+    return 0;
 }
 
 static rf_profile *profile_of(const struct rf_fleet_node *node)
@@ -111,17 +97,81 @@ static void add_file(json_t *files, const char *path)
     json_object_set_nocheck(files, real, json_true());
 }
 
-int rf_fleet_admin_delete(struct rf_fleet *fleet, const char *name, const json_t *keys, rf_error **err)
+static json_t *included_files(const struct rf_fleet *fleet)
 {
-    rf_autojson json_t *files = json_object();
-    if (rf_fleet_state_save(fleet, name, RECORD, keys, err) < 0)
-        return -1;
+    json_t *files = json_object();
     for (size_t i = 0; i < fleet->count; i++) {
         rf_autoprofile rf_profile *profile = profile_of(&fleet->nodes[i]);
-        add_file(files, fleet->nodes[i].file);
         for (size_t k = 0; profile && k < profile->included.count; k++)
             add_file(files, profile->included.files[k]);
     }
+    return files;
+}
+
+static rf_node *read_yaml(const char *path, char **ret_text)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    size_t size;
+    return rf_read_file(path, RF_PROFILE_MAX, ret_text, &size, NULL) < 0
+               ? NULL
+               : rf_yaml_read(path, *ret_text, size, &ignored);
+}
+
+static void warn_of_shared_files(const struct rf_fleet *fleet, const char *name)
+{
+    rf_autojson json_t *files = included_files(fleet);
+    for (void *at = json_object_iter(files); at; at = json_object_iter_next(files, at)) {
+        rf_autosecret char *text = NULL;
+        rf_autofree char *path = rf_strdup(json_object_iter_key(at));
+        rf_autonode rf_node *root = read_yaml(path, &text);
+        if (rf_admin_entry(root, name))
+            fprintf(stderr, "%s is edited too, so the next apply removes %s from any other node that includes it.\n",
+                    rf_printable(path), name);
+    }
+}
+
+void rf_fleet_admin_preview(const struct rf_fleet *fleet, const char *name, json_t *keys)
+{
+    for (void *at = json_object_iter(keys); at; at = json_object_iter_next(keys, at)) {
+        rf_autofree char *nodes = NULL, *key = rf_printable(rf_format("%.64s", json_object_iter_key(at)));
+        for (size_t i = 0, length = 0; i < fleet->count; i++) {
+            rf_autojson json_t *own = json_object();
+            collect(own, fleet->nodes[i].keys, name, NULL);
+            if (json_object_get(own, key))
+                rf_append_at(&nodes, &length, " %s", fleet->nodes[i].id);
+        }
+        fprintf(stderr, "%s has the key %s%s%s\n", name, key, nodes ? " in the profiles of" : "", nodes ?: "");
+        if (!nodes && rf_fleet_admin_owns(fleet, NULL, key))
+            fprintf(stderr, "  Another admin has it now. If it never belonged to %s, add --not-key %s\n", name, key);
+    }
+    if (fleet->left_out)
+        warn_of_shared_files(fleet, name);
+}
+
+static void edit(const char *path, const char *name)
+{
+    rf_autofree char *shown = rf_printable(rf_strdup(path));
+    rf_autosecret char *text = NULL;
+    struct stat status;
+    if (stat(path, &status) < 0)
+        return;
+    rf_autonode rf_node *root = read_yaml(path, &text);
+    const rf_node *entry = rf_admin_entry(root, name);
+    rf_autosecret char *edited = entry ? rf_admin_delete(text, root, entry) : NULL;
+    if (edited && rf_write_file(path, edited, strlen(edited), status.st_mode & ACCESSPERMS, NULL) == 0)
+        fprintf(stderr, "Deleted %s from %s.\n", name, shown);
+    else if (entry)
+        fprintf(stderr, "richtfest: warning: cannot edit %s; delete %s at line %u yourself\n", shown, name,
+                entry->line);
+}
+
+int rf_fleet_admin_delete(struct rf_fleet *fleet, const char *name, const json_t *keys, rf_error **err)
+{
+    rf_autojson json_t *files = included_files(fleet);
+    if (rf_fleet_state_save(fleet, name, RECORD, keys, err) < 0)
+        return -1;
+    for (size_t i = 0; i < fleet->count; i++)
+        add_file(files, fleet->nodes[i].file);
     json_t *others = fleet->left_out ? NULL : fleet->other_files; /* the next customer may include one */
     for (void *at = json_object_iter(others); at; at = json_object_iter_next(others, at))
         add_file(files, json_object_iter_key(at));

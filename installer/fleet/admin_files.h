@@ -16,3 +16,6 @@ bool rf_fleet_admin_owns(const struct rf_fleet *fleet, const char *name, const c
 
 /* Prints each key and its nodes on standard error, because two people may have one name. */
 void rf_fleet_admin_preview(const struct rf_fleet *fleet, const char *name, json_t *keys);
+
+/* Fails if a node has an admin `name` with none of the `keys`, who is probably another person. */
+int rf_fleet_admin_check_namesakes(const struct rf_fleet *fleet, const char *name, const json_t *keys, rf_error **err);

@@ -149,3 +149,13 @@ json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys)
     }
     return texts;
 }
+
+bool rf_fleet_key_reassigned(const struct rf_fleet_node *node, const json_t *keys, const char *name)
+{
+    const json_t *admins = json_object_get(node->row, "admins");
+    for (size_t i = 0; i < json_array_size(admins); i++)
+        if (json_object_get(keys, rf_json_string(json_array_get(admins, i), "key")) &&
+            strcmp(rf_json_string(json_array_get(admins, i), "name") ?: "", name) != 0)
+            return true;
+    return false;
+}

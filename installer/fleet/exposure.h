@@ -26,3 +26,6 @@ bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, co
 /* Texts about what may be left of an admin's access besides `keys`: keys that belong to no admin, and the old backup
  * password. The caller owns the array. */
 json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys);
+
+/* Whether the node's stored profile gives one of the keys to an admin other than `name`. */
+bool rf_fleet_key_reassigned(const struct rf_fleet_node *node, const json_t *keys, const char *name);

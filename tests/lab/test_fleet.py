@@ -218,6 +218,18 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     assert fleet.station.rows("status", "--key", fingerprint(spare)) == {}
 
 
+def test_a_removal_spares_a_namesake_and_installs_no_removed_key(fleet):
+    station, node, other = fleet.station, fleet.nodes[1], Key(fleet.folder, "namesake").public
+    fleet.file(3).write_text(OWN.format(3).replace("}", f", admins: [{{name: bernd, ssh_keys: [{other}]}}]}}"))
+    done = station.run("remove-admin", "bernd", "--not-key", fingerprint(other), status=None)
+    fleet.file(3).write_text(OWN.format(3))
+    assert done.returncode == 1 and "--except n3" in done.stderr
+    node.run("sed", "-i", "s/name: .\\?bernd/&2/", PROFILE)
+    done = station.run("remove-admin", "bernd", *YES, "--only=n1", status=3)
+    assert "node.admins[bernd2]" in done.stdout and not node.path("/home/bernd2").exists()
+    assert "base.yaml is edited too" in done.stderr
+
+
 def test_a_lock_never_leaves_a_node_without_an_admin(fleet):
     node = fleet.nodes[1]
     node.run("richtfest", "fleet", "lock", "bernd")

@@ -109,7 +109,7 @@ static int find_keys(struct removal *self, rf_error **err)
         return rf_fail(err, RF_BAD_PROFILE,
                        "the keys of the former admin %s are no longer known; name them with --key%s", self->name,
                        silent ?: "");
-    return 0;
+    return rf_fleet_admin_check_namesakes(&self->command.fleet, self->name, self->keys, err);
 }
 
 /* Emitting resolves any aliases, but loses the comments. */
@@ -124,6 +124,11 @@ static char *without_admin(const char *text, const rf_node *stored, const char *
                         : NULL;
 }
 
+static bool has_unfinished_run(const struct rf_fleet_node *node)
+{
+    return json_is_true(json_object_get(node->row, "pending")) || !json_is_true(json_object_get(node->row, "applied"));
+}
+
 /* A profile without the admin is applied again, because its last run may not have got far enough. A member that still
  * has the admin gets the change from its leader. */
 static void prepare(const struct removal *self, struct rf_fleet_task *task)
@@ -132,6 +137,10 @@ static void prepare(const struct removal *self, struct rf_fleet_task *task)
     const bool listed = rf_admin_entry(stored, self->name);
     if (listed && follows_leader(task->node))
         return;
+    if (has_unfinished_run(task->node) && rf_fleet_key_reassigned(task->node, self->keys, self->name)) {
+        rf_fleet_task_fail(task, "its stored profile was not applied, because it gives the key to another admin");
+        return;
+    }
     task->payload = listed ? without_admin(task->output, stored, self->name) : rf_strdup(task->output);
     if (!stored || !task->payload)
         rf_fleet_task_fail(task, "its stored profile cannot be edited");
@@ -165,11 +174,6 @@ static int prepare_all(struct removal *self, rf_error **err)
     return 0;
 }
 
-static bool has_unfinished_run(const struct rf_fleet_node *node)
-{
-    return json_is_true(json_object_get(node->row, "pending")) || !json_is_true(json_object_get(node->row, "applied"));
-}
-
 static bool confirm(const struct removal *self)
 {
     const struct rf_fleet_options *options = &self->command.options;
@@ -183,9 +187,6 @@ static bool confirm(const struct removal *self)
             fprintf(stderr, "%s has not fully applied its stored profile; the rest is applied too.\n", task->node->id);
     }
     rf_fleet_admin_preview(&self->command.fleet, self->name, self->keys);
-    if (self->command.fleet.left_out)
-        fprintf(stderr, "Shared files are edited too, so the next apply may also remove %s from:%s\n", self->name,
-                self->command.fleet.left_out);
     if (options->replace_secrets)
         fputs("Replacing the secrets disconnects every VPN device of these customers until it is set up again.\n",
               stderr);
