@@ -38,10 +38,9 @@ int rf_handover_deliver(struct rf_step_env *env, const char *path, const char *k
                         const char *armored, rf_error **err)
 {
     rf_autofree char *directory = rf_strdup(path);
-    rf_autofree char *message =
-        rf_format("the password for %s %s, encrypted to the admins' SSH keys, is in %s; read it "
-                  "with: age -d -i YOUR-PRIVATE-KEY FILE",
-                  kind, name, path);
+    rf_autofree char *message = rf_format("the password for %s %s, encrypted with age, is in %s; read it "
+                                          "with: age -d -i YOUR-PRIVATE-KEY FILE",
+                                          kind, name, path);
     rf_autojson json_t *extra = json_pack("{s:{s:s,s:s}}", "handover", kind, name, "age", armored);
     if (rf_make_dirs(dirname(directory), 0700, err) < 0)
         return -1;
