@@ -144,6 +144,9 @@ json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys)
         const char *key = rf_json_string(json_array_get(listed, i), "key"),
                    *where = rf_json_string(json_array_get(listed, i), "where");
         rf_autofree char *text = rf_format("%s in %s", key, where);
+        rf_autojson json_t *one = json_pack("{s:b}", key, true);
+        if (former_owner(node, one))
+            rf_append(&text, "; the former admin %s had it", former_owner(node, one));
         if (*where == '/' && !json_object_get(keys, key))
             add(texts, "check whose key this is:", text);
     }

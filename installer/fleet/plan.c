@@ -46,7 +46,7 @@ static json_t *changes_of(const struct rf_fleet_task *task)
 }
 
 /* The steps end at the empty line before the profile's summary. */
-static char *steps_of(const struct rf_fleet_task *task)
+char *rf_fleet_plan_steps(const struct rf_fleet_task *task)
 {
     char *steps = rf_printable_lines(rf_strdup(task->output ?: "It gets the profile from its cluster."));
     char *end = strstr(steps, "\n\nGuest ") ?: strstr(steps, "\n\nBackups: ");
@@ -65,7 +65,7 @@ static char *steps_of(const struct rf_fleet_task *task)
 static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
 {
     json_t *drift = json_object_get(task->node->row, "drift"), *changes = json_object_get(plan, "changes");
-    rf_autofree char *steps = steps_of(task);
+    rf_autofree char *steps = rf_fleet_plan_steps(task);
     fprintf(out, "%s: %s", task->node->id, json_array_size(drift) ? "changes" : "repeats its last run");
     for (size_t i = 0; i < json_array_size(drift); i++)
         fprintf(out, "%s %s", i ? "," : "", json_string_value(json_array_get(drift, i)));

@@ -10,3 +10,6 @@ json_t *rf_fleet_plans(struct rf_fleet_batch *batch, FILE *out, rf_error **err);
 
 /* The document in the output of a `pull`; NULL if there is none. The caller frees it. */
 rf_node *rf_fleet_pulled(const struct rf_fleet_task *task);
+
+/* The printable steps in a task's answer to "plan". The caller frees them. */
+char *rf_fleet_plan_steps(const struct rf_fleet_task *task);

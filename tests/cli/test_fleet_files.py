@@ -108,6 +108,13 @@ def test_one_customer_does_not_stop_the_backups_of_the_others(fleet):
         assert [row["result"] for row in fleet.rows("backup", "--yes", status=3).values()] == ["skipped", "failed",
                                                                                                "done"]
     assert not list(fleet.directory.glob(".fleet/*.before"))
+    fleet.add("a", backup={"repository": "/mnt/b"})
+    assert "fleet apply" in fleet.run("backup", "--yes", "--only=a", status=3).stdout
+
+
+def test_acknowledging_needs_a_selection(fleet):
+    fleet.add("a")
+    assert "--only" in fleet.run("audit", "--acknowledge", status=64).stderr
 
 
 @pytest.mark.parametrize(("code", "unfinished"), [(2, False), (3, True)])

@@ -103,7 +103,7 @@ def test_removing_an_admin_names_the_nodes_where_the_key_may_work(fleet):
     fleet.share(["carla", "anna", "bernd"])
     broken.run("groupadd", "carla")  # so that useradd fails
     station.run("apply", *YES, status=3)
-    assert "n1 has not fully applied" in station.run("remove-admin", "bernd", status=2).stderr
+    assert "account carla" in station.run("remove-admin", "bernd", status=2).stderr
     assert "another admin" in station.run("remove-admin", "anna", *YES, status=2).stderr
     with offline(fleet, 3):
         rows = station.rows("remove-admin", "bernd", *YES, "--replace-secrets", status=3)

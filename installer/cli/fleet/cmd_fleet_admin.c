@@ -174,6 +174,32 @@ static int prepare_all(struct removal *self, rf_error **err)
     return 0;
 }
 
+/* For requests that must not change the nodes' results. */
+static struct rf_fleet_batch side_batch(const struct removal *self)
+{
+    const struct rf_fleet_batch *own = &self->command.batch;
+    struct rf_fleet_batch batch = {own->fleet, .patience = own->patience, .read_seconds = own->read_seconds};
+    rf_fleet_batch_open(&batch);
+    return batch;
+}
+
+static int show_unfinished_runs(const struct removal *self, rf_error **err)
+{
+    rf_autobatch struct rf_fleet_batch plans = side_batch(self);
+    for (size_t i = 0; i < plans.fleet->count; i++)
+        if (has_unfinished_run(plans.tasks[i].node))
+            plans.tasks[i].payload = rf_strdup(self->command.batch.tasks[i].payload);
+    if (rf_fleet_batch_run(&plans, "plan", err) < 0)
+        return -1;
+    for (const struct rf_fleet_task *task = plans.tasks; task < plans.tasks + plans.fleet->count; task++) {
+        rf_autofree char *steps = task->request.action ? rf_fleet_plan_steps(task) : NULL;
+        if (steps)
+            fprintf(stderr, "%s has not fully applied its stored profile; the rest is applied too:\n%s\n",
+                    task->node->id, task->failure ?: steps);
+    }
+    return 0;
+}
+
 static bool confirm(const struct removal *self)
 {
     const struct rf_fleet_options *options = &self->command.options;
@@ -183,8 +209,6 @@ static bool confirm(const struct removal *self)
         count += task->state == RF_TASK_UNTOUCHED;
         if (task->failure)
             fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
-        else if (task->payload && has_unfinished_run(task->node))
-            fprintf(stderr, "%s has not fully applied its stored profile; the rest is applied too.\n", task->node->id);
     }
     rf_fleet_admin_preview(&self->command.fleet, self->name, self->keys);
     if (options->replace_secrets)
@@ -243,10 +267,7 @@ static void judge(const struct removal *self, struct rf_fleet_task *task)
 /* A cluster without its leader or a majority cannot change its profile, and may stay so for days. */
 static int lock_remaining(const struct removal *self, rf_error **err)
 {
-    const struct rf_fleet_batch *applied = &self->command.batch;
-    rf_autobatch struct rf_fleet_batch locks = {applied->fleet, .patience = applied->patience,
-                                                .read_seconds = applied->read_seconds};
-    rf_fleet_batch_open(&locks);
+    rf_autobatch struct rf_fleet_batch locks = side_batch(self);
     for (size_t i = 0; i < locks.fleet->count; i++)
         if (rf_fleet_has_admin(locks.tasks[i].node, self->name))
             locks.tasks[i].payload = rf_strdup(self->name);
@@ -371,7 +392,7 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
     if (strlen(self.name) > 32 || fnmatch("+([A-Za-z0-9._-])", self.name, FNM_EXTMATCH) != 0)
         return rf_say_usage(subcommand, "expected an account name from `node.admins`");
     if (rf_fleet_command_ask(&self.command, &error) < 0 || find_keys(&self, &error) < 0 ||
-        prepare_all(&self, &error) < 0)
+        prepare_all(&self, &error) < 0 || show_unfinished_runs(&self, &error) < 0)
         return rf_say_error(error);
     if (!confirm(&self))
         return RF_BAD_MACHINE;

@@ -96,6 +96,12 @@ static void skip_without_backups(const struct rf_fleet_batch *batch)
         if (task->node->problem || rf_fleet_row_is(task->node->row, "failed") ||
             json_is_true(json_object_get(task->node->row, "backs_up")))
             continue;
+        if (json_object_get(task->node->digests, "backup.repository")) {
+            rf_fleet_task_fail(task,
+                               "it lacks the `backup` section of your profile; run 'richtfest fleet apply %s' first",
+                               batch->fleet->directory);
+            continue;
+        }
         rf_fleet_task_fail(task, "it has no backups, because its stored profile has no `backup` section");
         task->state = RF_TASK_SKIPPED;
     }

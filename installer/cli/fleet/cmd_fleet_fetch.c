@@ -77,6 +77,8 @@ static int audit(const struct rf_subcommand *self, int argc, char **argv)
     const unsigned limit = rf_fleet_number(command.options.limit, DEFAULT_LIMIT);
     if (code != RF_OK || !limit)
         return code ?: rf_say_usage(self, "--limit needs a positive number");
+    if (command.options.acknowledge && !command.options.only.count)
+        return rf_say_usage(self, "--acknowledge needs --only with the nodes whose logs you have examined");
     if (rf_fleet_command_ask(&command, &error) < 0)
         return rf_say_error(error);
     rf_autofree struct rf_audit_check *checks = rf_alloc(command.fleet.count * sizeof(*checks));

@@ -105,7 +105,8 @@ static json_t *key_check_of(const struct rf_fleet_command *command, const json_t
 
 static void print_exposure(const json_t *rows, size_t asked)
 {
-    printf("\nThe key may work on %zu of %zu nodes.\n", json_array_size(rows), asked);
+    printf("%sThe key may work on %zu of %zu nodes.\n", json_array_size(rows) ? "\n" : "", json_array_size(rows),
+           asked);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i), *reasons = json_object_get(row, "exposure");
         for (size_t k = 0; k < json_array_size(reasons); k++)
@@ -136,7 +137,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
                                        options->customer, check};
     rf_autofree char *text =
         options->html ? rf_fleet_html(rows, &page) : (options->json ? rf_json_text : rf_fleet_text)(rows);
-    fputs(text, stdout);
+    if (options->html || options->json || json_array_size(rows))
+        fputs(text, stdout);
     for (size_t i = 0; options->customer && i < json_array_size(rows); i++)
         fprintf(stderr, "The report includes %s.\n", rf_json_string(json_array_get(rows, i), "node"));
     if (options->keys.count && !options->html && !options->json)
