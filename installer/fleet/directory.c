@@ -4,7 +4,6 @@
 #include "base/core/printable.h"
 #include "installer/fleet/conflicts.h"
 #include "installer/fleet/inventory.h"
-#include "installer/run/keep_profile.h"
 #include "installer/status/trusted_keys.h"
 #include "profiles/drift.h"
 #include "profiles/yaml/yaml.h"
@@ -21,7 +20,6 @@ struct loader {
     struct rf_conflicts conflicts;
     rf_problems warnings;
     size_t strays;
-    json_t *invalid; /* {ID: FILE} of the profiles with errors */
     json_t *primary; /* {ID: {"host", "digests"}} of the *.yaml and *.yml files at the top */
 };
 
@@ -30,7 +28,6 @@ static void loader_clear(struct loader *self)
     rf_conflicts_clear(&self->conflicts);
     rf_problems_clear(&self->warnings);
     json_decref(self->primary);
-    json_decref(self->invalid);
 }
 
 static void add_problem(struct rf_fleet *fleet, const char *path, const char *text)
@@ -72,7 +69,7 @@ static bool resembles_profile(const char *path)
             (node || rf_node_child(root, "include") || rf_node_child(root, "storage")));
 }
 
-static void leave_out(struct loader *self, const char *id, const char *path, const char *why)
+static struct rf_fleet_node *leave_out(struct loader *self, const char *id, const char *path, const char *why)
 {
     rf_problem_at(&self->warnings, path, 0, 0, id, "%s", why);
     struct rf_fleet_node *node = rf_fleet_add(self->fleet, id ?: path + strlen(self->fleet->directory) + 1, path);
@@ -80,6 +77,7 @@ static void leave_out(struct loader *self, const char *id, const char *path, con
     node->unlisted = true;
     node->tolerated = !self->fleet->thorough;
     self->strays++;
+    return node;
 }
 
 /* Release 0.2.0 ignored these files, so they must not disable the node. One that differs may be another customer's. */
@@ -96,13 +94,6 @@ static void add_copy(struct loader *self, const rf_profile *profile)
         leave_out(self, NULL, profile->file, why);
 }
 
-static void remember_invalid(struct loader *self, const char *path)
-{
-    rf_autosecret char *text = NULL;
-    rf_autofree char *id = rf_read_file(path, RF_PROFILE_MAX, &text, NULL, NULL) < 0 ? NULL : rf_profile_node_id(text);
-    json_object_set_new(self->invalid, id, json_string(path));
-}
-
 static void add_file(struct loader *self, const char *path, bool primary)
 {
     rf_autoproblems rf_problems problems = {0};
@@ -111,7 +102,6 @@ static void add_file(struct loader *self, const char *path, bool primary)
     rf_profile_load(path, &profile, &problems, &error);
     if (!profile) {
         rf_autofree char *text = rf_error_text(error) ?: rf_problems_text(&problems);
-        remember_invalid(self, path);
         if (primary ? !rf_profile_is_shared_file(path) : resembles_profile(path))
             add_problem(self->fleet, path, text);
         else
@@ -143,21 +133,64 @@ static int primary_first(const FTSENT **left, const FTSENT **right)
     return (is_primary(*right) - is_primary(*left)) ?: strcmp((*left)->fts_name, (*right)->fts_name);
 }
 
+static void add_alias(struct rf_fleet_node *node, const rf_node *entry, const json_t *valid)
+{
+    const rf_node *id = entry ? rf_node_child(entry, "id") : NULL;
+    if (id && id->kind == RF_NODE_TEXT && !json_object_get(valid, id->text))
+        json_object_set(node->aliases, id->text, json_true());
+}
+
+/* An invalid file stands for those of its nodes that no valid profile has. */
+static void find_aliases(struct rf_fleet_node *node, const json_t *valid)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autosecret char *text = NULL;
+    size_t size, length = 0;
+    rf_autonode rf_node *root = rf_read_file(node->file, RF_PROFILE_MAX, &text, &size, NULL) < 0
+                                    ? NULL
+                                    : rf_yaml_read(node->file, text, size, &ignored);
+    const rf_node *cluster = root ? rf_node_child(root, "cluster") : NULL;
+    const rf_node *members = cluster ? rf_node_child(cluster, "nodes") : NULL;
+    node->aliases = json_object();
+    add_alias(node, root ? rf_node_child(root, "node") : NULL, valid);
+    for (size_t i = 0; members && i < members->count; i++)
+        add_alias(node, &members->children[i], valid);
+    for (void *at = json_object_iter(node->aliases); at; at = json_object_iter_next(node->aliases, at))
+        rf_append_at(&node->problem, &length, "%s %s", length ? "" : "; not contacted:", json_object_iter_key(at));
+    rf_printable(node->problem);
+}
+
+/* Returns {ID: true} for the nodes of all files. *ret_opaque is an invalid file that names none, or stays NULL. */
+static json_t *collect_ids(struct rf_fleet *fleet, const char **ret_opaque)
+{
+    rf_autojson json_t *valid = json_object();
+    for (size_t i = 0; i < fleet->count; i++)
+        json_object_set(valid, fleet->nodes[i].id, json_true());
+    json_t *ids = json_copy(valid);
+    for (struct rf_fleet_node *node = fleet->nodes; node < fleet->nodes + fleet->count; node++) {
+        if (!node->problem || node->unlisted)
+            continue;
+        find_aliases(node, valid);
+        json_object_update(ids, node->aliases);
+        if (!json_object_size(node->aliases))
+            *ret_opaque = node->id;
+    }
+    return ids;
+}
+
 /* A profile may have been emptied, moved or deleted by mistake. */
 static void check_known_hosts(struct loader *self)
 {
+    const char *opaque = NULL;
     rf_autofree char *path = rf_format("%s/known_hosts", self->fleet->directory), *text = NULL;
-    rf_autojson json_t *ids = json_object();
-    for (size_t i = 0; i < self->fleet->count; i++)
-        json_object_set(ids, self->fleet->nodes[i].id, json_true());
+    rf_autojson json_t *ids = collect_ids(self->fleet, &opaque);
+    rf_autofree char *why = rf_format("no valid profile has this node; %s%s", opaque ? "it may be in the invalid " : "",
+                                      opaque ?: "if it is retired, delete its line in known_hosts");
     rf_read_file(path, KNOWN_HOSTS_MAX, &text, NULL, NULL);
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
         const char *id = strsep(&line, " \t");
-        const char *file = rf_json_string(self->invalid, id);
-        rf_autofree char *why = file ? rf_format("its profile is invalid; run 'richtfest check %s'", file) : NULL;
         if (*id && !id[strspn(id, "abcdefghijklmnopqrstuvwxyz0123456789-")] && !json_object_get(ids, id))
-            leave_out(self, id, path,
-                      why ?: "no valid profile has this node; if it is retired, delete its line in known_hosts");
+            leave_out(self, id, path, why)->tolerated &= !opaque;
         json_object_set(ids, id, json_true());
     }
 }
@@ -223,7 +256,7 @@ static void merge_duplicates(struct rf_fleet *fleet)
 
 int rf_fleet_load(struct rf_fleet *fleet, rf_error **err)
 {
-    RF_CLEANUP(loader_clear) struct loader self = {fleet, .invalid = json_object(), .primary = json_object()};
+    RF_CLEANUP(loader_clear) struct loader self = {fleet, .primary = json_object()};
     fleet->other_files = json_object();
     if (walk(&self, err) < 0)
         return -1;

@@ -28,6 +28,7 @@ void rf_fleet_node_clear(struct rf_fleet_node *node)
     json_decref(node->keys);
     json_decref(node->trusted);
     json_decref(node->peers);
+    json_decref(node->aliases);
     free(node->conflict);
 }
 
@@ -43,6 +44,9 @@ static bool matches(const struct rf_fleet *fleet, const struct rf_fleet_node *no
     const bool negated = strncmp(glob, "!(", 2) == 0;
     for (size_t i = 0; i < RF_COUNT(names); i++)
         if ((fnmatch(glob, names[i], FNM_EXTMATCH) == 0) != negated)
+            return !negated;
+    for (void *at = json_object_iter(node->aliases); at; at = json_object_iter_next(node->aliases, at))
+        if ((fnmatch(glob, json_object_iter_key(at), FNM_EXTMATCH) == 0) != negated)
             return !negated;
     for (const char *slash = relative; (slash = strchr(slash, '/')); slash++) {
         rf_autofree char *folder = rf_format("%.*s", (int)(slash - relative), relative);
@@ -103,10 +107,12 @@ int rf_fleet_select(struct rf_fleet *fleet, const struct rf_argv *only, const st
     for (size_t i = 0; i < fleet->count; i++) {
         struct rf_fleet_node *node = &fleet->nodes[i];
         if ((wanted[i] || !only->count) && !excluded[i]) {
+            for (size_t k = 0; k < only->count; k++)
+                node->tolerated &= strcmp(only->words[k], node->id) != 0;
             fleet->nodes[kept++] = *node;
             continue;
         }
-        if (!node->host && !node->unlisted && !excluded[i])
+        if (!node->host && !node->unlisted && !excluded[i] && !json_object_size(node->aliases))
             fprintf(stderr, "richtfest: warning: %s is invalid, so --only cannot match its nodes\n", node->id);
         rf_append_at(&fleet->left_out, &length, node->unlisted ? " (%s)" : " %s", node->id);
         rf_fleet_node_clear(node);
@@ -118,7 +124,7 @@ int rf_fleet_select(struct rf_fleet *fleet, const struct rf_argv *only, const st
 struct rf_fleet_node *rf_fleet_find(const struct rf_fleet *fleet, const char *id)
 {
     for (size_t i = 0; i < fleet->count; i++)
-        if (strcmp(fleet->nodes[i].id, id) == 0)
+        if (strcmp(fleet->nodes[i].id, id) == 0 || json_object_get(fleet->nodes[i].aliases, id))
             return &fleet->nodes[i];
     return NULL;
 }

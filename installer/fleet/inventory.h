@@ -14,6 +14,7 @@ struct rf_fleet_node {
     char *file;
     char *cluster;   /* its id, or NULL */
     char *problem;   /* why it cannot be contacted, or NULL */
+    json_t *aliases; /* {ID: true} for the nodes that an invalid file stands for; or NULL */
     bool unlisted;   /* it has no profile here, and always a problem */
     bool tolerated;  /* that is only a warning, because release 0.2.0 succeeded */
     json_t *peers;   /* {ID: true} for the other members that it reports; NULL until it is asked */
@@ -50,7 +51,7 @@ int rf_fleet_select(struct rf_fleet *fleet, const struct rf_argv *only, const st
 /* Appends a node, which invalidates pointers to the others. */
 struct rf_fleet_node *rf_fleet_add(struct rf_fleet *fleet, const char *id, const char *file);
 
-/* NULL if no node has that id. */
+/* NULL if no node has that id or alias. */
 struct rf_fleet_node *rf_fleet_find(const struct rf_fleet *fleet, const char *id);
 
 /* False for standalone nodes. */

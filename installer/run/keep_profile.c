@@ -15,7 +15,8 @@
 
 #define APPLIED RF_STATE_DIR "/profile.applied"
 
-char *rf_profile_node_id(const char *text)
+/* node.id out of a text that may be wrong elsewhere; the caller frees it. NULL: it does not say. */
+static char *id_in(const char *text)
 {
     rf_autoproblems rf_problems ignored = {0};
     rf_autonode rf_node *root = rf_yaml_read("", text, strlen(text), &ignored);
@@ -31,7 +32,7 @@ int rf_profile_check_node(const rf_profile *profile, const char *path, rf_error 
         return 0;
     if (rf_read_file(path, RF_PROFILE_MAX, &text, NULL, err) < 0)
         return -1;
-    rf_autofree char *own = rf_profile_node_id(text);
+    rf_autofree char *own = id_in(text);
     if (!own || strcmp(own, profile->node.id) == 0)
         return 0;
     return rf_fail(err, RF_BAD_MACHINE,

@@ -23,6 +23,3 @@ void rf_profile_mark_applied(void);
 
 /* Whether the stored profile has changed since, as after an interrupted run. */
 bool rf_profile_pending(void);
-
-/* node.id of a profile that may have errors elsewhere, or NULL. The caller frees it. */
-char *rf_profile_node_id(const char *text);

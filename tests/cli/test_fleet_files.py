@@ -83,7 +83,21 @@ def test_an_incomplete_profile_is_named_with_its_error(fleet):
     fleet.write("florist.yaml", "richtfest: 1\nnode: {id: b}\n")
     fleet.write("known_hosts", f"b {fleet.bernd}\n")
     assert "south/x.yaml" in fleet.rows("status", status=3)
-    assert "florist.yaml" in fleet.run("ssh", "b", status=1).stderr.splitlines()[-1]
+    for command in ("ssh", "trust"):
+        assert "florist.yaml" in fleet.run(command, "b", status=1).stderr.splitlines()[-1]
+
+
+def test_a_node_with_an_invalid_profile_fails_under_its_id(fleet):
+    fleet.add("a")
+    fleet.write("florist.yaml", "richtfest: 1\nnode: {id: b}\ncluster: {nodes: [{id: b}, {id: c}]}\n")
+    fleet.write("known_hosts", f"b {fleet.bernd}\nc {fleet.bernd}\n")
+    assert list(fleet.rows("status", status=3)) == ["florist.yaml", "a"]
+    assert "b c" in fleet.rows("backup", "--yes", "--only=c", status=3)["florist.yaml"]["message"]
+    assert list(fleet.rows("status", "--except=b")) == ["a"]
+    fleet.write("florist.yaml", "richtfest: 1\nnode: [")
+    assert "florist.yaml" in fleet.run("backup", "--yes", "--only=[ab]", status=3).stdout
+    (fleet.directory / "florist.yaml").unlink()
+    fleet.run("backup", "--yes", "--only=b", status=3)
 
 
 def test_the_page_of_a_key_check_says_what_was_checked(fleet):

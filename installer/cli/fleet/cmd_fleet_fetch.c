@@ -25,6 +25,13 @@ static json_t *store_profile(const struct rf_fleet_command *command, struct rf_f
     return task->failure ? NULL : json_pack("{s:s}", "file", path);
 }
 
+static void warn_of_earlier_pull(const struct rf_fleet_command *command, const struct rf_fleet_task *task)
+{
+    rf_autofree char *path = rf_format("%s/%s.pulled", command->fleet.directory, task->node->id);
+    if (rf_exists(path))
+        fprintf(stderr, "richtfest: warning: %s is from an earlier pull\n", path);
+}
+
 static json_t *show_audit(const struct rf_fleet_command *command, struct rf_fleet_task *task)
 {
     struct rf_audit_check *check = task->data;
@@ -51,6 +58,8 @@ static int fetch(struct rf_fleet_command *command, const char *action,
         return rf_say_error(error);
     for (size_t i = 0; i < command->fleet.count; i++) {
         struct rf_fleet_task *task = &command->batch.tasks[i];
+        if (task->failure && use == store_profile)
+            warn_of_earlier_pull(command, task);
         if (task->failure)
             continue;
         task->state = RF_TASK_DONE;

@@ -40,7 +40,7 @@ static int unknown_node(const struct rf_subcommand *self, const struct rf_fleet 
 static bool is_wanted(const struct rf_fleet_command *command, const struct rf_fleet_node *node)
 {
     for (char **id = command->arguments; *id; id++)
-        if (strcmp(*id, node->id) == 0)
+        if (strcmp(*id, node->id) == 0 || json_object_get(node->aliases, *id))
             return true;
     return !*command->arguments && !node->unlisted && !rf_fleet_is_trusted(command->fleet.directory, node->id);
 }
