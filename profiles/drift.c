@@ -106,3 +106,22 @@ json_t *rf_drift(const json_t *wanted, const json_t *stored, enum rf_drift_scope
     }
     return drift;
 }
+
+bool rf_drift_is_shared(const char *key)
+{
+    return section_of(key);
+}
+
+/* A member keeps an optional section of its own only while that differs from the cluster's. */
+bool rf_drift_contested(const char *key, struct rf_drift_member one, struct rf_drift_member other)
+{
+    const struct section *section = section_of(key);
+    const json_t *first = json_object_get(one.wanted, key), *second = json_object_get(other.wanted, key);
+    if (!section || !has_section((json_t *)other.wanted, section) || first == second || json_equal(first, second))
+        return false;
+    rf_autojson json_t *differences = rf_drift(one.stored, other.stored, RF_DRIFT_ALL);
+    for (size_t i = 0; !section->always && i < json_array_size(differences); i++)
+        if (section_of(json_string_value(json_array_get(differences, i))) == section)
+            return false;
+    return true;
+}

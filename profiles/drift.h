@@ -20,3 +20,14 @@ enum rf_drift_scope {
 
 /* The keys that differ, as an array that the caller owns. */
 json_t *rf_drift(const json_t *wanted, const json_t *stored, enum rf_drift_scope scope);
+
+/* Whether a cluster may share this key among its members. */
+bool rf_drift_is_shared(const char *key);
+
+/* The digests of a cluster member's file, and of its stored profile. */
+struct rf_drift_member {
+    const json_t *wanted, *stored;
+};
+
+/* Whether applying the first member's value of `key` would replace another value that the second one's file sets. */
+bool rf_drift_contested(const char *key, struct rf_drift_member one, struct rf_drift_member other);

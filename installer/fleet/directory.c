@@ -43,6 +43,7 @@ static void add_known(struct rf_fleet *fleet, const rf_profile *profile, const c
     node->cluster = rf_strdup(profile->cluster.id);
     node->own = id == profile->node.id;
     node->digests = rf_drift_digests(profile);
+    node->local_backup = profile->backup.repository && *profile->backup.repository == '/';
     node->keys = rf_profile_keys(profile);
 }
 

@@ -24,6 +24,7 @@ void rf_fleet_node_clear(struct rf_fleet_node *node)
     free(node->cluster);
     free(node->problem);
     json_decref(node->digests);
+    json_decref(node->stored);
     json_decref(node->row);
     json_decref(node->keys);
     json_decref(node->trusted);

@@ -12,18 +12,20 @@ struct rf_fleet_node {
     char *id;   /* the file's name if its profile is invalid */
     char *host; /* node.hostname, or the endpoint of a member without a file of its own */
     char *file;
-    char *cluster;   /* its id, or NULL */
-    char *problem;   /* why it cannot be contacted, or NULL */
-    json_t *aliases; /* {ID: true} for the nodes that an invalid file stands for; or NULL */
-    bool unlisted;   /* it has no profile here, and always a problem */
-    bool tolerated;  /* that is only a warning, because release 0.2.0 succeeded */
-    json_t *peers;   /* {ID: true} for the other members that it reports; NULL until it is asked */
-    bool own;        /* `file` is its own profile, not another member's */
-    json_t *digests; /* of that file; see profiles/drift.h */
-    json_t *row;     /* see status.h; NULL until it is asked */
-    json_t *keys;    /* of that file, as rf_profile_keys lists them */
-    json_t *trusted; /* the node's unchecked rf_trusted_keys; NULL if it reports none */
-    char *conflict;  /* a setting that another customer has too, or NULL */
+    char *cluster;     /* its id, or NULL */
+    char *problem;     /* why it cannot be contacted, or NULL */
+    json_t *aliases;   /* {ID: true} for the nodes that an invalid file stands for; or NULL */
+    bool unlisted;     /* it has no profile here, and always a problem */
+    bool tolerated;    /* that is only a warning, because release 0.2.0 succeeded */
+    json_t *peers;     /* {ID: true} for the other members that it reports; NULL until it is asked */
+    bool own;          /* `file` is its own profile, not another member's */
+    json_t *digests;   /* of that file; see profiles/drift.h */
+    json_t *stored;    /* the same of a cluster member's stored profile; NULL until it has answered */
+    bool local_backup; /* that file's repository is a path, which no cluster shares */
+    json_t *row;       /* see status.h; NULL until it is asked */
+    json_t *keys;      /* of that file, as rf_profile_keys lists them */
+    json_t *trusted;   /* the node's unchecked rf_trusted_keys; NULL if it reports none */
+    char *conflict;    /* a setting that another customer has too, or NULL */
 };
 
 /* Set the members up to `thorough`; the rest starts as zeroes. */

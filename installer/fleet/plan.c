@@ -4,6 +4,7 @@
 #include "base/core/printable.h"
 #include "installer/fleet/exposure.h"
 #include "profiles/diff.h"
+#include "profiles/drift.h"
 #include "profiles/yaml/yaml.h"
 
 #include <string.h>
@@ -62,6 +63,51 @@ char *rf_fleet_plan_steps(const struct rf_fleet_task *task)
     return steps;
 }
 
+static bool shares(const struct rf_fleet_node *node, const char *key)
+{
+    return rf_drift_is_shared(key) && !(node->local_backup && strncmp(key, "backup.", strlen("backup.")) == 0);
+}
+
+/* Otherwise each run would undo the previous one. */
+static void check_peer(struct rf_fleet_task *task, const struct rf_fleet_node *peer)
+{
+    const struct rf_fleet_node *node = task->node;
+    const json_t *drift = json_object_get(node->row, "drift");
+    const struct rf_drift_member own = {node->digests, node->stored},
+                                 other = {peer->digests, peer->stored ?: node->stored};
+    for (size_t i = 0; !task->failure && i < json_array_size(drift); i++) {
+        const char *key = json_string_value(json_array_get(drift, i)) ?: "";
+        if (shares(node, key) && shares(peer, key) && rf_drift_contested(key, own, other))
+            rf_fleet_task_fail(
+                task, "%s and %s disagree on %s, which their cluster shares; put it in a file that both include",
+                node->file, peer->file, key);
+    }
+}
+
+static void check_clusters(const struct rf_fleet_batch *batch)
+{
+    for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
+        json_t *peers = task->payload ? task->node->peers : NULL;
+        for (void *at = json_object_iter(peers); at; at = json_object_iter_next(peers, at)) {
+            const struct rf_fleet_node *peer = rf_fleet_find(batch->fleet, json_object_iter_key(at));
+            if (peer && peer->own)
+                check_peer(task, peer);
+        }
+    }
+}
+
+static void show_peers(const struct rf_fleet_node *node, const json_t *drift, FILE *out)
+{
+    bool shared = false;
+    for (size_t i = 0; i < json_array_size(drift); i++)
+        shared |= shares(node, json_string_value(json_array_get(drift, i)) ?: "");
+    if (!shared || !json_object_size(node->peers))
+        return;
+    fputs("\n  Shared settings also reach the other members, selected or not:", out);
+    for (void *at = json_object_iter(node->peers); at; at = json_object_iter_next(node->peers, at))
+        fprintf(out, " %s", json_object_iter_key(at));
+}
+
 static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
 {
     json_t *drift = json_object_get(task->node->row, "drift"), *changes = json_object_get(plan, "changes");
@@ -75,6 +121,8 @@ static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
         rf_autofree char *line = rf_profile_change_text(json_array_get(changes, i));
         fprintf(out, "\n  %s", line);
     }
+    if (task->payload)
+        show_peers(task->node, drift, out);
     for (size_t i = 0; i < task->source->node.admins_count; i++)
         if (rf_fleet_former_admin(task->node, task->source->node.admins[i].name))
             fprintf(out, "\n  WARNING: this brings back %s, who was removed earlier.",
@@ -90,6 +138,7 @@ json_t *rf_fleet_plans(struct rf_fleet_batch *batch, FILE *out, rf_error **err)
 {
     rf_autojson json_t *plans = json_object();
     const struct rf_fleet_task *const end = batch->tasks + batch->fleet->count;
+    check_clusters(batch);
     if (rf_fleet_batch_run(batch, "pull", err) < 0)
         return NULL;
     for (struct rf_fleet_task *task = batch->tasks; task < end; task++) {

@@ -219,6 +219,8 @@ void rf_fleet_ask(const struct rf_fleet *fleet, struct rf_fleet_node *node)
         add_problem(problems, "answer", node->problem ?: why, !node->tolerated);
     json_decref(node->peers);
     node->peers = peers_of(node, status);
+    json_decref(node->stored);
+    node->stored = node->cluster ? json_deep_copy(rf_report_value(status, "profile.digests")) : NULL;
     json_decref(node->trusted);
     node->trusted = json_incref(json_object_get(status, "trusted"));
     json_decref(node->row);

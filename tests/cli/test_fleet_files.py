@@ -84,7 +84,8 @@ def test_an_incomplete_profile_is_named_with_its_error(fleet):
     fleet.write("known_hosts", f"b {fleet.bernd}\n")
     assert "south/x.yaml" in fleet.rows("status", status=3)
     for command in ("ssh", "trust"):
-        assert "florist.yaml" in fleet.run(command, "b", status=1).stderr.splitlines()[-1]
+        done = run("fleet", command, fleet.directory, "b")
+        assert done.returncode == 1 and "florist.yaml" in done.stderr.splitlines()[-1]
 
 
 def test_a_node_with_an_invalid_profile_fails_under_its_id(fleet):

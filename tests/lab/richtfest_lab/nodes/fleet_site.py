@@ -21,13 +21,13 @@ PROFILE, LOG = f"{STATE}/profile.yaml", f"{STATE}/audit.jsonl"
 class Fleet(Site):
     """The admins are anna, who has the workstation, and bernd."""
 
-    def form(self, program: str) -> None:
+    def form(self, program: str, numbers: Sequence[int] = (1, 2, 3)) -> None:
         self.keys = {"anna": self.key, "bernd": Key(self.folder, "bernd")}
         self.station = Workstation(self.folder / "home", program, "anna", self.key, self.world)
         with in_network(self.world):
             self.reports = self.enter_context(Server(8080, address=SERVER, reports=Reports())).reports
         self.share()
-        for number in (1, 2, 3):
+        for number in numbers:
             self.install(number, program)
 
     def share(self, admins: Sequence[str] = ("anna", "bernd"), zone: str = "UTC") -> None:
