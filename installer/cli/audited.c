@@ -14,19 +14,25 @@
 #include <string.h>
 
 static const char *const readers[] = {
-    "* list", "* inspect", "check",  "inventory",    "plan",          "status",
-    "load",   "events",    "audit",  "verify-boot",  "profile show",  "profile flatten",
-    "new",    "handover",  "manual", "recipe check", "cluster status"};
+    "* list", "* inspect",    "check",           "inventory", "plan",     "status", "load",         "events",
+    "audit",  "profile show", "profile flatten", "new",       "handover", "manual", "recipe check", "cluster status"};
+
+static bool has_word(const char *pattern, int argc, char **argv)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        if (fnmatch(pattern, argv[i], 0) == 0)
+            return true;
+    return false;
+}
 
 static bool only_reads(const struct rf_subcommand *command, int argc, char **argv)
 {
     for (size_t i = 0; i < RF_COUNT(readers); i++)
         if (fnmatch(readers[i], command->name, 0) == 0)
             return true;
-    for (int i = 1; strcmp(command->name, "guest snapshot") == 0 && i < argc && strcmp(argv[i], "--") != 0; i++)
-        if (strcmp(argv[i], "--list") == 0)
-            return true;
-    return false;
+    if (strcmp(command->name, "verify-boot") == 0)
+        return !has_word("--[rm]*", argc, argv); /* --repair or its alias */
+    return strcmp(command->name, "guest snapshot") == 0 && has_word("--list", argc, argv);
 }
 
 /* The node's own timers and units have the event log, and a fleet request has an entry of its own. */

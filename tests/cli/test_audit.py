@@ -33,6 +33,12 @@ def test_changes_are_logged_without_tokens_and_reading_is_not(node):
     assert len(node("audit").stdout.splitlines()) == 2
 
 
+@pytest.mark.parametrize(("flag", "count"), [("--json", 0), ("--repair", 2), ("--mend", 2)])
+def test_a_boot_repair_is_logged(node, flag, count):
+    assert node("verify-boot", flag, "--unknown").returncode == 64
+    assert len(entries(node)) == count
+
+
 def test_concurrent_commands_form_one_chain(node):
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         list(pool.map(act, [node] * 16))
