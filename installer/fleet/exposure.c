@@ -60,6 +60,12 @@ static const char *former_owner(const struct rf_fleet_node *node, const json_t *
     return NULL;
 }
 
+const char *rf_fleet_former_owner(const struct rf_fleet_node *node, const char *key)
+{
+    rf_autojson json_t *keys = json_pack("{s:b}", key, true);
+    return former_owner(node, keys);
+}
+
 static void add_reported(json_t *reasons, const struct rf_fleet_node *node, const json_t *keys, const char *name)
 {
     add_places(reasons, "it is in", json_object_get(node->trusted, "keys"), keys, name ?: former_owner(node, keys));
@@ -144,9 +150,8 @@ json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys)
         const char *key = rf_json_string(json_array_get(listed, i), "key"),
                    *where = rf_json_string(json_array_get(listed, i), "where");
         rf_autofree char *text = rf_format("%s in %s", key, where);
-        rf_autojson json_t *one = json_pack("{s:b}", key, true);
-        if (former_owner(node, one))
-            rf_append(&text, "; the former admin %s had it", former_owner(node, one));
+        if (rf_fleet_former_owner(node, key))
+            rf_append(&text, "; the former admin %s had it", rf_fleet_former_owner(node, key));
         if (*where == '/' && !json_object_get(keys, key))
             add(texts, "check whose key this is:", text);
     }

@@ -29,3 +29,6 @@ json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys)
 
 /* Whether the node's stored profile gives one of the keys to an admin other than `name`. */
 bool rf_fleet_key_reassigned(const struct rf_fleet_node *node, const json_t *keys, const char *name);
+
+/* The former admin whose account this key has opened, or NULL. The text is the node's, and borrowed. */
+const char *rf_fleet_former_owner(const struct rf_fleet_node *node, const char *key);

@@ -108,6 +108,21 @@ static void show_peers(const struct rf_fleet_node *node, const json_t *drift, FI
         fprintf(out, " %s", json_object_iter_key(at));
 }
 
+static void show_returns(const struct rf_fleet_task *task, const json_t *drift, FILE *out)
+{
+    for (size_t i = 0; i < task->source->node.admins_count; i++)
+        if (rf_fleet_former_admin(task->node, task->source->node.admins[i].name))
+            fprintf(out, "\n  WARNING: this brings back %s, who was removed earlier.",
+                    task->source->node.admins[i].name);
+    for (size_t i = 0; drifts(drift, "node.admins") && i < json_array_size(task->node->keys); i++) {
+        const json_t *entry = json_array_get(task->node->keys, i);
+        const char *name = rf_json_string(entry, "name");
+        rf_autofree char *owner = rf_strdup(rf_fleet_former_owner(task->node, rf_json_string(entry, "key")));
+        if (name && owner && strcmp(name, owner) != 0)
+            fprintf(out, "\n  WARNING: %s gets a key of %s, who was removed earlier.", name, rf_printable(owner));
+    }
+}
+
 static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
 {
     json_t *drift = json_object_get(task->node->row, "drift"), *changes = json_object_get(plan, "changes");
@@ -123,10 +138,7 @@ static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
     }
     if (task->payload)
         show_peers(task->node, drift, out);
-    for (size_t i = 0; i < task->source->node.admins_count; i++)
-        if (rf_fleet_former_admin(task->node, task->source->node.admins[i].name))
-            fprintf(out, "\n  WARNING: this brings back %s, who was removed earlier.",
-                    task->source->node.admins[i].name);
+    show_returns(task, drift, out);
     rf_autofree char *worded =
         rf_replace(steps, "Nothing to do.", "The profile would be stored; no further step is needed.");
     rf_autofree char *indented = rf_replace(worded, "\n", "\n  "); /* so that it cannot pose as another node's plan */

@@ -208,6 +208,7 @@ def test_a_former_admins_account_stays_under_watch(fleet):
     (fleet.station.directory / ".fleet/bernd.former-admin").unlink()
     fleet.keys["support"] = fleet.keys["bernd"]
     fleet.share(["anna", "support"])
+    assert "support gets a key of bernd" in fleet.station.run("plan", "--only=n3").stdout
     assert remove(3)["exposure"] == ["the next apply would add it to node.admins[support]"]
     fleet.station.run("remove-admin", "bernd", *YES, "--only=n3", "--not-key", fingerprint(fleet.keys["bernd"].public))
 
@@ -233,6 +234,15 @@ def test_a_removal_spares_a_namesake_and_installs_no_removed_key(fleet):
     done = station.run("remove-admin", "bernd", *YES, "--only=n1", status=3)
     assert "node.admins[bernd2]" in done.stdout and not node.path("/home/bernd2").exists()
     assert "base.yaml is edited too" in done.stderr
+
+
+def test_a_drill_node_replaces_all_secrets_but_the_repositorys(fleet):
+    with (fleet.station.directory / "base.yaml").open("a") as shared:
+        shared.write(f"backup: {{repository: 'rest:https://{SERVER}:9/r', read_only: true}}\n")
+    fleet.station.run("apply", *YES, "--only=n2")
+    text = fleet.station.run("remove-admin", "bernd", *YES, "--only=n2", "--replace-secrets").stderr
+    # It has waited for the following run, which ends like this in a container without disks.
+    assert "finished with profile mismatches" in text.split("The backup password is unchanged")[1]
 
 
 def test_a_lock_never_leaves_a_node_without_an_admin(fleet):

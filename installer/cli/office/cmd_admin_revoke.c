@@ -85,6 +85,8 @@ static json_t *manual_steps(const rf_node_model *model)
         const char *text;
     } rest[] = {
         {rf_node_vpn(model), "Set up every VPN device again ('richtfest vpn show'), and remove the admin's own peers."},
+        {profile->backup.read_only, "The backup password is unchanged, because of `backup.read_only`. Run this command "
+                                    "on the node that writes to the repository."},
         {profile->mail.user, "Change the mailbox's password, and run 'richtfest mail login'."},
         {profile->directories_count,
          "Change the node's password in each existing domain ('richtfest directory login')."},
@@ -102,7 +104,7 @@ static json_t *manual_steps(const rf_node_model *model)
                               "'richtfest secrets show'.",
                               "Run 'richtfest state export', and replace every older export, also in ISOs.");
     add_key_steps(steps, model);
-    if (profile->backup.repository)
+    if (profile->backup.repository && !profile->backup.read_only)
         add_backup_steps(steps, model);
     for (size_t i = 0; i < RF_COUNT(rest); i++)
         if (rest[i].applies)
@@ -118,7 +120,8 @@ static int rotate(const char *name, const struct options *options, rf_error **er
     if (rf_backup_command_open(&command, err) < 0 || admit(command.node.model, name, options->yes, err) < 0)
         return -1;
     const rf_node_model *model = command.node.model;
-    if (model->profile->backup.repository && rf_backup_rotate(&command.backup, err) < 0)
+    if (model->profile->backup.repository && !model->profile->backup.read_only &&
+        rf_backup_rotate(&command.backup, err) < 0)
         return rf_wrap(err, "cannot replace the backup password; VPN keys and guest passwords are unchanged");
     if (rf_rotation_record(model, err) < 0 || rf_vpn_revoke_generated(model, err) < 0)
         return -1;
