@@ -96,6 +96,13 @@ static void check_clusters(const struct rf_fleet_batch *batch)
     }
 }
 
+void rf_fleet_print_peers(const struct rf_fleet_node *node, FILE *out)
+{
+    fputs("Shared settings also reach the other members, selected or not:", out);
+    for (void *at = json_object_iter(node->peers); at; at = json_object_iter_next(node->peers, at))
+        fprintf(out, " %s", json_object_iter_key(at));
+}
+
 static void show_peers(const struct rf_fleet_node *node, const json_t *drift, FILE *out)
 {
     bool shared = false;
@@ -103,9 +110,8 @@ static void show_peers(const struct rf_fleet_node *node, const json_t *drift, FI
         shared |= shares(node, json_string_value(json_array_get(drift, i)) ?: "");
     if (!shared || !json_object_size(node->peers))
         return;
-    fputs("\n  Shared settings also reach the other members, selected or not:", out);
-    for (void *at = json_object_iter(node->peers); at; at = json_object_iter_next(node->peers, at))
-        fprintf(out, " %s", json_object_iter_key(at));
+    fputs("\n  ", out);
+    rf_fleet_print_peers(node, out);
 }
 
 static void show_returns(const struct rf_fleet_task *task, const json_t *drift, FILE *out)

@@ -13,3 +13,6 @@ rf_node *rf_fleet_pulled(const struct rf_fleet_task *task);
 
 /* The printable steps in a task's answer to "plan". The caller frees them. */
 char *rf_fleet_plan_steps(const struct rf_fleet_task *task);
+
+/* Says, without a line end, which other members a change of the node's shared settings reaches. */
+void rf_fleet_print_peers(const struct rf_fleet_node *node, FILE *out);

@@ -9,6 +9,7 @@
 #include "installer/run/actor.h"
 #include "installer/status/password_readers.h"
 #include "installer/status/running_sshd.h"
+#include "postinstall/cluster/sections.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/host/admins.h"
@@ -280,6 +281,14 @@ static void search_guest(const struct search *search, const struct rf_node_guest
         doubt(search, subject, "has not been reconfigured with the current profile");
 }
 
+static bool has_own_repository(const rf_node_model *model)
+{
+    const char *own = model->cluster ? model->profile->backup.repository : NULL;
+    rf_autojson json_t *bundle = own ? rf_cluster_bundle_read(model->root, NULL) : NULL;
+    rf_autofree char *shared = bundle ? rf_sections_repository(bundle) : NULL;
+    return own && strcmp(own, shared ?: "") != 0;
+}
+
 json_t *rf_trusted_keys(const rf_node_model *model)
 {
     rf_autojson json_t *patterns = json_pack("{s:b}", ".ssh/authorized_keys", true);
@@ -294,8 +303,9 @@ json_t *rf_trusted_keys(const rf_node_model *model)
     json_t *members = json_array();
     for (size_t i = 0; model->cluster && i < model->cluster->members_count; i++)
         json_array_append_new(members, json_pack("{s:s}", "node", model->cluster->members[i].id));
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "keys", search.keys, "disabled", disabled, "unknown", search.unknown,
-                     "former", rf_admins_former(model), "members", members, "readers", rf_password_readers(model));
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "keys", search.keys, "disabled", disabled, "unknown",
+                     search.unknown, "former", rf_admins_former(model), "members", members, "readers",
+                     rf_password_readers(model), "own_repository", has_own_repository(model));
 }
 
 json_t *rf_keys_without_admin(const json_t *trusted)

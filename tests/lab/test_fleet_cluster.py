@@ -85,3 +85,24 @@ def test_an_admin_is_removed_from_a_cluster(fleet, cluster):
     assert all("Permission denied" in fleet.ssh("true", "bernd", number).stderr for number in (5, 6))
     assert any(entry["admin"] == "anna" and "node.admins[bernd]" in entry["message"] for entry in fleet.audit(5))
     assert not any(node.path(f"{STATE}/admin-bernd.locked").exists() for node in cluster)
+
+
+@pytest.mark.slow
+def test_each_repository_of_a_cluster_gets_a_new_password(fleet, cluster):
+    def keys():
+        listed = [node.run("richtfest", "backup", "restic", "--", "key", "list", "--json").stdout for node in cluster]
+        return [text.count('"id"') for text in listed]
+
+    def remove():
+        return fleet.station.results("remove-admin", "bernd", *YES, "--wait=120", "--replace-secrets")
+
+    for number, node in enumerate(cluster, 5):
+        node.run("mount", "-t", "tmpfs", "-o", "size=50m", "none", "/mnt")
+        fleet.file(number).write_text(OWN.format(number) + CLUSTER + "backup: {repository: /mnt/backup}\n")
+    fleet.station.run("apply", *YES, "--wait=120")
+    fleet.station.run("backup", *YES)
+    assert "selected or not: n6" in fleet.station.run("remove-admin", "bernd", "--only=n5", status=2).stderr
+    assert keys() == [1, 1] and remove() == {"n5": "done", "n6": "done"} and keys() == [2, 2]
+    assert remove() == {"n5": "unchanged", "n6": "unchanged"}
+    cluster[0].run("rm", f"{STATE}/admin-bernd.revoked")  # as if only the member had replaced its secrets
+    assert remove() == {"n5": "done", "n6": "unchanged"}

@@ -48,32 +48,56 @@ static bool follows_leader(const struct rf_fleet_node *node)
     return json_object_size(node->peers) && !json_is_true(json_object_get(node->row, "leader"));
 }
 
-/* A cluster has one set of secrets. */
+static bool has_own_repository(const struct rf_fleet_node *node)
+{
+    return json_is_true(json_object_get(node->trusted, "own_repository"));
+}
+
+/* Whether `admin revoke` on `member` replaces all secrets of `node`. */
+static bool covers(const struct rf_fleet_node *member, const struct rf_fleet_node *node)
+{
+    if (member == node || has_own_repository(node))
+        return member == node;
+    return !has_own_repository(member) ||
+           (follows_leader(node) && !json_is_true(json_object_get(node->row, "backs_up")));
+}
+
+static bool revokes_itself(const struct rf_fleet_node *node)
+{
+    return !follows_leader(node) || has_own_repository(node);
+}
+
+/* A cluster has one set of secrets, and a password for each backup repository. */
 struct secrets {
     bool known; /* the admin had an account */
     bool replaced, outdated;
     bool exposed; /* on another member, where the admin could export the new ones */
-    bool led;
+    bool works;   /* the same, for certain */
+    bool led;     /* a member can replace them */
 };
 
-static void add_member(const struct removal *self, const struct rf_fleet_node *node, struct secrets *secrets)
+static void add_member(const struct removal *self, const struct rf_fleet_node *node, const struct rf_fleet_node *member,
+                       struct secrets *secrets)
 {
-    const json_t *former = node ? rf_fleet_former_admin(node, self->name) : NULL;
-    rf_autofree char *mark = node ? rf_fleet_state_path(&self->command.fleet, node->id, self->mark) : NULL;
-    secrets->outdated |= mark && rf_exists(mark);
+    const json_t *former = member ? rf_fleet_former_admin(member, self->name) : NULL;
     secrets->known |= former != NULL;
+    secrets->exposed |= !member || is_exposed(self, member);
+    secrets->works |= member && rf_fleet_key_works(member, self->keys, self->name);
+    if (!member || !covers(member, node))
+        return;
+    rf_autofree char *mark = rf_fleet_state_path(&self->command.fleet, member->id, self->mark);
+    secrets->outdated |= rf_exists(mark);
     secrets->replaced |= json_is_true(former);
-    secrets->exposed |= !node || is_exposed(self, node);
-    secrets->led |= node && !follows_leader(node) && json_is_true(json_object_get(node->row, "fleet"));
+    secrets->led |= revokes_itself(member) && json_is_true(json_object_get(member->row, "fleet"));
 }
 
 static struct secrets secrets_of(const struct removal *self, const struct rf_fleet_node *node)
 {
     json_t *peers = node->peers;
     struct secrets secrets = {0};
-    add_member(self, node, &secrets);
+    add_member(self, node, node, &secrets);
     for (void *at = json_object_iter(peers); at; at = json_object_iter_next(peers, at))
-        add_member(self, rf_fleet_find(&self->command.fleet, json_object_iter_key(at)), &secrets);
+        add_member(self, node, rf_fleet_find(&self->command.fleet, json_object_iter_key(at)), &secrets);
     secrets.replaced &= !secrets.outdated && !self->command.options.again;
     return secrets;
 }
@@ -151,7 +175,8 @@ static int prepare_all(struct removal *self, rf_error **err)
     struct rf_fleet_batch *batch = &self->command.batch;
     FOR_TASKS(task, self)
     {
-        if (rf_fleet_key_works(task->node, self->keys, self->name) && secrets_of(self, task->node).replaced &&
+        const struct secrets secrets = secrets_of(self, task->node);
+        if (secrets.works && secrets.replaced &&
             rf_fleet_state_save(batch->fleet, task->node->id, self->mark, self->keys, err) < 0)
             return -1;
         if (!task->failure && !is_exposed(self, task->node))
@@ -209,6 +234,10 @@ static bool confirm(const struct removal *self)
         count += task->state == RF_TASK_UNTOUCHED;
         if (task->failure)
             fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
+        if (task->payload && json_object_size(task->node->peers) && self->command.fleet.left_out) {
+            rf_fleet_print_peers(task->node, stderr);
+            fputc('\n', stderr);
+        }
     }
     rf_fleet_admin_preview(&self->command.fleet, self->name, self->keys);
     if (options->replace_secrets)
@@ -306,16 +335,18 @@ static void request_secrets(const struct removal *self, struct rf_fleet_task *ta
 {
     const struct secrets secrets = secrets_of(self, task->node);
     if (secrets.exposed || (!secrets.led && !secrets.replaced)) {
-        rf_fleet_task_fail(task, "the key is gone, but the secrets are unchanged: %s",
-                           secrets.exposed ? "a member of its cluster is not selected, or the key may work there"
-                                           : "neither it nor a cluster leader accepts the request");
+        rf_fleet_task_fail(
+            task, "the key is gone, but the secrets are unchanged: %s",
+            secrets.exposed
+                ? "a member of its cluster is not selected, or the key may work there"
+                : "the request needs `access.fleet`, and in a cluster a leader with the same backup repository");
     } else if (!secrets.known) {
         rf_fleet_task_fail(task,
                            "it keeps its secrets, because it has no record of %s; if it was reinstalled since, run "
                            "'richtfest admin revoke %s' there",
                            self->name, self->name);
         task->state = RF_TASK_SKIPPED;
-    } else if (!secrets.replaced && !follows_leader(task->node)) {
+    } else if (!secrets.replaced && revokes_itself(task->node)) {
         rf_free_secret(task->payload);
         task->payload = rf_strdup(self->name);
         task->state = RF_TASK_UNTOUCHED;
@@ -330,7 +361,7 @@ static void clear_marks(const struct removal *self, const struct rf_fleet_node *
     FOR_TASKS(task, self)
     {
         rf_autofree char *path = rf_fleet_state_path(&self->command.fleet, task->node->id, self->mark);
-        if (task->node == leader || json_object_get(leader->peers, task->node->id))
+        if (task->node == leader || (json_object_get(leader->peers, task->node->id) && covers(leader, task->node)))
             rf_remove_file(path, NULL);
     }
 }
@@ -342,11 +373,17 @@ static void ask_revoked(void *data, size_t index)
         rf_fleet_ask(batch->fleet, batch->tasks[index].node);
 }
 
-static int replace_secrets(struct removal *self, rf_error **err)
+/* A member can change its own repository's password only after the leader has changed the shared one. */
+static bool goes_last(const struct rf_fleet_node *node)
+{
+    return follows_leader(node) && has_own_repository(node);
+}
+
+static int replace_secrets(struct removal *self, bool last, rf_error **err)
 {
     FOR_TASKS(task, self)
     {
-        if (!task->failure)
+        if (!task->failure && goes_last(task->node) == last)
             request_secrets(self, task);
     }
     if (rf_fleet_command_change_all(&self->command, "revoke", err) < 0)
@@ -354,7 +391,7 @@ static int replace_secrets(struct removal *self, rf_error **err)
     rf_fleet_parallel(&self->command.fleet, self->command.fleet.count, ask_revoked, &self->command.batch);
     FOR_TASKS(task, self)
     {
-        if (task->failure || !follows_leader(task->node))
+        if (task->failure || revokes_itself(task->node))
             json_object_set_new(json_object_get(self->details, task->node->id), "secrets_replaced",
                                 json_boolean(!task->failure));
         rf_autofree char *failure = task->request.action ? RF_STEAL(task->failure) : NULL;
@@ -396,7 +433,9 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
         return rf_say_error(error);
     if (!confirm(&self))
         return RF_BAD_MACHINE;
-    if (lock_out(&self, &error) < 0 || (self.command.options.replace_secrets && replace_secrets(&self, &error) < 0))
+    if (lock_out(&self, &error) < 0 ||
+        (self.command.options.replace_secrets &&
+         (replace_secrets(&self, false, &error) < 0 || replace_secrets(&self, true, &error) < 0)))
         return rf_say_error(error);
     if (!self.command.options.replace_secrets)
         fprintf(stderr, "This does not replace the passwords and VPN keys that %s knew; --replace-secrets does.\n",

@@ -94,7 +94,8 @@ static json_t *manual_steps(const rf_node_model *model)
          "Disable the admin's domain account, and reset users who still have their first password."},
         {profile->guests_count,
          "Give the telephone system the CRM's new key. Change passwords in containers and imported guests."},
-        {model->cluster, "If a member has a backup repository of its own, run this command there too."},
+        {model->cluster, "If a member has a backup repository of its own, it needs 'richtfest admin revoke' too; "
+                         "'richtfest fleet remove-admin' includes that."},
         {true, "Change the tokens of alerts, reports and the profile's URL, and the login at the hosting provider."},
         {true, "The node's CA, host and cluster keys, the disks' keys and the domain's Kerberos keys are unchanged. If "
                "you distrust the admin, see \"When an admin leaves\" in the manual."},
