@@ -109,13 +109,15 @@ static void change(void *data, size_t index)
     const struct rf_fleet_batch *batch = stage->batch;
     struct rf_fleet_task *task = stage->tasks[index];
     rf_autofree char *path = rf_fleet_state_path(batch->fleet, task->node->id, BEFORE);
+    const bool resumed = rf_exists(path);
     rf_autojson json_t *before = rf_json_load(path, ROW_MAX, NULL) ?: json_incref(task->node->row);
     if (rf_fleet_state_save(batch->fleet, task->node->id, BEFORE, before, NULL) < 0) {
         rf_fleet_task_fail(task, "cannot write %s", path);
         return;
     }
     if (task->request.action && !rf_fleet_task_send(batch, task)) {
-        if (task->refused && is_as_before(batch->fleet, task->node, before))
+        const bool overtaken = !resumed && strstr(task->failure, "profile has changed since the plan");
+        if (task->refused && (overtaken || is_as_before(batch->fleet, task->node, before)))
             rf_remove_file(path, NULL);
         return;
     }

@@ -386,6 +386,7 @@ def test_a_change_on_the_node_is_not_overwritten_unseen(fleet):
     fleet.share(zone="Europe/Zurich")
     with before_apply(fleet.nodes[1], f"echo 'updates: {{automatic: false}}' >>{PROFILE}"):
         assert "changed since the plan" in fleet.station.rows("apply", *YES, status=3)["n1"]["message"]
+    assert not (fleet.station.directory / ".fleet/n1.before").exists()
     fleet.station.run("pull", "--only=n1")
     pulled = (fleet.station.directory / "n1.pulled").read_text()
     assert pulled == fleet.profiles()[0] and "automatic: false" in pulled and "Zurich" not in pulled
