@@ -294,6 +294,7 @@ def rows_first_boot(table, _options, folder):
 
 def rows_fleet(table, _options, folder):
     fleet.rows(table.add, f"{folder}/fleet", PROGRAM)
+    fleet.rows_containers(table.add, f"{folder}/fleet-containers", str(PROGRAM))
 
 
 def rows_fleet_answers(table, _options, folder):

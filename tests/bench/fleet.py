@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`fleet status` against plain `ssh true` to the same nodes, 32 at a time. All nodes share one sshd on this host."""
+"""`fleet status` against plain `ssh true` to the same nodes, 32 at a time."""
 
 import concurrent.futures
 import pathlib
+import statistics
 import subprocess
 import time
 from collections.abc import Callable
 
 from richtfest_lab.nodes.container_node import in_network
+from richtfest_lab.nodes.fleet_site import Fleet
 from richtfest_lab.nodes.recorded_fleet import RecordedFleet, answer
 from richtfest_lab.nodes.workstation import Workstation
 
@@ -45,6 +47,7 @@ def floor(station: Workstation, count: int) -> float:
 
 
 def rows(add: Callable[[str, str, str], None], folder: str, program: str) -> None:
+    """All nodes share one sshd on this host."""
     def grow(count: int) -> None:
         for number in range(fleet.count, count):
             fleet.add(f"n{number}", answer(f"n{number}"))
@@ -58,3 +61,28 @@ def rows(add: Callable[[str, str, str], None], folder: str, program: str) -> Non
     add("fleet status of 200 nodes / ssh true", f"{small:.1f} s / {plain:.1f} s = {small / plain:.2f}", "1.2")
     add("fleet status of 2,000 nodes / 200", f"{large / small:.1f}", "about 10")
     add("memory with 2,000 nodes, including ssh", f"{peak / 1e6:.0f} MB", "200 MB")
+
+
+def rows_containers(add: Callable[[str, str, str], None], folder: str, program: str) -> None:
+    """Real nodes, whose own work competes for this host's cores."""
+    def timed(commands: list[list[str]], code: int) -> float:
+        began = time.monotonic()
+        with in_network(fleet.world):
+            processes = [subprocess.Popen(argv, env=fleet.station.environment, stdout=subprocess.DEVNULL)
+                         for argv in commands]
+        assert {process.wait() for process in processes} == {code}
+        return time.monotonic() - began
+
+    def ssh(command: str) -> list[list[str]]:
+        return [fleet.station.ssh_argv(f"n{n}", f"n{n}.test.example", "-n", command) for n in fleet.nodes]
+
+    with Fleet() as fleet:
+        fleet.open(folder)
+        fleet.form(program)
+        # A container has no disks, so its status is 3.
+        assert {row["state"] for row in fleet.station.rows("status", status=3).values()} == {"unhealthy"}
+        rounds = [(timed([fleet.station.argv("status")], 3), timed(ssh("true"), 0),
+                   timed(ssh("sudo -n richtfest status --json --recorded"), 3)) for _ in range(9)]
+    own, empty, same = map(statistics.median, zip(*rounds, strict=True))
+    for name, plain, goal in (("ssh with the same command", same, "1.2"), ("ssh true", empty, "")):
+        add(f"fleet status of 3 containers / {name}", f"{own:.2f} s / {plain:.2f} s = {own / plain:.2f}", goal)
