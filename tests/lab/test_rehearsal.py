@@ -512,6 +512,7 @@ def test_the_provider_manages_the_node_from_a_workstation(node, backed_up, progr
     stored, name = Profile(node.path(f"{STATE}/profile.yaml").read_text()), node.status()["node"]["id"]
     node.path("/run/fleet.yaml").write_text(stored.set("access.fleet", True).text)
     node.succeed("apply", "/run/fleet.yaml")
+    node.succeed("mail", "test", "ops@test.example")  # clears a failure from before the mail server was started
     station = Workstation(tmp_path / "home", program, "jiku", node.key, node.world)
     (station.directory / "customer.yaml").write_text(f"{stored.text}\ninclude: shared.yaml\n")
     (station.directory / "shared.yaml").write_text("updates: {at: '03:15'}\n")
