@@ -75,6 +75,15 @@ static bool loop_is_left(const struct fixture *self)
     return left;
 }
 
+/* The kernel detaches a loop device at its last close, and any `mount -o loop` on the host briefly opens them all. */
+static bool loop_detaches(const struct fixture *self)
+{
+    for (const double end = rf_now() + 10; loop_is_left(self); usleep(10000))
+        if (rf_now() > end)
+            return false;
+    return true;
+}
+
 static void put(const char *root, const char *below, const char *text)
 {
     rf_autofree char *path = rf_format("%s%s", root, below);
@@ -99,7 +108,7 @@ static void it_is_seen_inside_only(void **state)
     assert_int_equal(rf_mounted_close(&mounted, NULL), 0);
     assert_false(rf_exists(inside));
     assert_false(rf_exists(null));
-    assert_false(loop_is_left(&self));
+    assert_true(loop_detaches(&self));
     rf_autofree char *after = getcwd(NULL, 0);
     assert_string_equal(after, directory);
     assert_int_equal(umask(mask), 077);
@@ -126,9 +135,7 @@ static void a_kill_leaves_nothing(void **state)
     assert_true(loop_is_left(&self));
     kill(pid, SIGKILL);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
-    for (double end = rf_now() + 5; loop_is_left(&self) && rf_now() < end;)
-        usleep(10000);
-    assert_false(loop_is_left(&self));
+    assert_true(loop_detaches(&self));
     close(ready[0]);
     close(ready[1]);
 }
@@ -141,7 +148,7 @@ static void a_failure_leaves_nothing(void **state)
     assert_int_equal(truncate(self.raw, OFFSET), 0); /* no file system there */
     assert_int_equal(open_it(&self, &mounted, &error), -1);
     assert_error_matches(error, "cannot mount */disk.raw (building a recipe's image requires a loop device");
-    assert_false(loop_is_left(&self));
+    assert_true(loop_detaches(&self));
 }
 
 /* What a container is given: /dev with the control device and `nodes` loop devices, beginning with the lowest that is free. */
