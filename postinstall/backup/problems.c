@@ -139,10 +139,6 @@ static void add_job(json_t *problems, const rf_node_model *model, struct rf_job 
         add(problems, WARNS, "backup-key", "",
             "the backup password has not been exported, so no backup survives the loss of this node; run 'richtfest "
             "state export' and keep the file elsewhere");
-    if (job.kind == RF_JOB_NODE && rf_backup_rotation_pending(model))
-        add(problems, WARNS, "backup-key", "/old",
-            "a former admin's backup password still works; run 'richtfest state export', then 'richtfest backup "
-            "login'");
 }
 
 static void add_restores(json_t *problems, const rf_node_model *model)
@@ -168,5 +164,10 @@ json_t *rf_backup_problems(const rf_node_model *model, const json_t *findings, t
     add_restores(problems, model);
     for (size_t i = 0; i < count; i++)
         add_job(problems, model, jobs[i], findings, now);
+    if (rf_backup_rotation_pending(model))
+        add(problems, WARNS, "backup-key", "/old",
+            "a former admin's backup password still works; %srun 'richtfest state export', then 'richtfest backup "
+            "login'",
+            model->profile->backup.read_only ? "remove `backup.read_only`, " : "");
     return problems;
 }

@@ -130,6 +130,10 @@ static void lasting_weaknesses_become_warnings(void **state)
     fixture_write(&fixture, RF_BACKUP_KEYS "/password", "secret", 0600);
     assert_int_equal(rf_backup_key_mark_imported(stored, "secret", NULL), 0);
     assert_problems(&fixture, 15 * DAY, "backup/large/consistency backup-test/large/overdue");
+    fixture_write(&fixture, RF_BACKUP_KEYS "/retired.json", "{}", 0600);
+    assert_problems(&fixture, DAY, "backup-key/old");
+    fixture.profile->backup.read_only = true;
+    assert_problems(&fixture, DAY, "backup-repository/read-only backup-key/old");
 }
 
 static void the_identity_and_small_guests_go_first(void **state)
