@@ -274,6 +274,13 @@ CHECK(run_failed)
         finding->message = rf_last_run_text(item);
 }
 
+CHECK(removal_unfinished)
+{
+    finding->message = rf_format("the removal of admin %s is unfinished, so guests may still accept the admin's keys; "
+                                 "repeat 'richtfest fleet remove-admin DIR %s' on the workstation",
+                                 text_of(item, "name"), text_of(item, "name"));
+}
+
 CHECK(channel_broken)
 {
     if (rf_json_string(item, "value"))
@@ -329,6 +336,7 @@ const struct rf_check rf_checks[] = {
     {"update/reboot", "updates", NULL, reboot_overdue, .event = true},
     {"update/", "updates", .list = "problems", .event = true},
     {"apply", "last_run", NULL, run_failed, .fails = true, .summary = "the last run"},
+    {"admin/*", "security.locked_admins", "name", removal_unfinished, .event = true},
     {"audit/", "audit", .list = "problems", .summary = "the audit log", .event = true},
     {"alerts/*", "alerts.channels", "name", channel_broken, .event = true},
     {"heartbeat", "alerts.heartbeat", NULL, heartbeat_failed, .event = true},

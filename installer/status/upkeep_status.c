@@ -9,6 +9,7 @@
 #include "postinstall/harden/cockpit_login.h"
 #include "postinstall/harden/confinement.h"
 #include "postinstall/harden/login_limit.h"
+#include "postinstall/host/admins.h"
 #include "postinstall/monitor/notify.h"
 #include "postinstall/monitor/smart.h"
 #include "postinstall/update/record.h"
@@ -64,15 +65,26 @@ static json_t *sources_json(const struct rf_sources *sources, bool in_force)
     return list;
 }
 
+static json_t *locked_admins(const rf_profile *profile)
+{
+    json_t *admins = json_array();
+    for (size_t i = 0; i < profile->node.admins_count; i++) {
+        const char *name = profile->node.admins[i].name;
+        if (name && rf_admin_suspended("", name))
+            json_array_append_new(admins, json_pack("{s:s}", "name", name));
+    }
+    return admins;
+}
+
 static json_t *security_json(const rf_profile *profile)
 {
     const bool loaded = rf_exists(RF_ACCESS_FILE), deferred = rf_access_deferred("", profile);
     const char *login = rf_cockpit_login_state("");
-    return json_pack("{s:o,s:b,s:o,s:b,s:o,s:o}", "ssh_from",
+    return json_pack("{s:o,s:b,s:o,s:b,s:o,s:o,s:o}", "ssh_from",
                      sources_json(&profile->access.ssh.from, loaded && !deferred), "ssh_awaits_vpn", deferred,
                      "cockpit_from", sources_json(&profile->access.cockpit.from, loaded), "totp",
                      login && strcmp(login, "totp") == 0, "blocked", rf_login_blocked(RF_LOGIN_LIMIT_FILE, time(NULL)),
-                     "confined", rf_confinement("/proc"));
+                     "confined", rf_confinement("/proc"), "locked_admins", locked_admins(profile));
 }
 
 void rf_upkeep_status_add(json_t *status, const rf_profile *profile, bool recorded)

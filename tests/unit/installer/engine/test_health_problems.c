@@ -39,6 +39,7 @@ static const char troubled[] =
     "'problems':[{'key':'backup/crm/missing','message':'the last backup of crm is missing','fails':true}]},"
     "'updates':{'automatic':true,'pending':['libc6'],'overdue':true,'reboot_required':['the kernel'],'reboot_since':1,"
     "'problems':[{'key':'update/turn','message':'this node is in maintenance','fails':false}]},"
+    "'security':{'locked_admins':[{'name':'bernd'}]},"
     "'audit':{'problems':[{'key':'audit/gap','message':'entries are missing','fails':true}]},"
     "'last_run':{'state':'failed','at':'noon'},'alerts':{'channels':{'ops':'503','email':null},'heartbeat':'404'}}";
 static const char locked[] = "{" ARRAYS ",'watch':{'error':'locked'},'encryption':{'open':false},"
@@ -230,7 +231,7 @@ static void report_url_gets_what_no_other_command_sends(void **state)
         "network cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
         "space/system space/images pool/bulk guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
         "failover/crm backup/crm/missing replication/cloud operation/crm/move damage/crm update/held update/overdue "
-        "update/reboot update/turn audit/gap alerts/ops heartbeat ");
+        "update/reboot update/turn admin/bernd audit/gap alerts/ops heartbeat ");
 }
 
 static void assert_due(json_t *record, const char *problems, time_t now, bool delivered, const char *expected)
