@@ -21,9 +21,11 @@
 
 #define PROGRAM "/usr/bin/richtfest"
 #define RECORDS RF_STATE_DIR "/fleet"
+#define ANSWERS RF_RUN_DIR "/fleet-answers"
 #define UPLOADS RF_POOL_DIR "/fleet" /* an ISO does not fit on every system volume */
 
 enum { KEPT_SECONDS = 7 * RF_FLEET_LIFETIME, POLL_MICROSECONDS = 100000, POLLS_PER_CHECK = 50, RESULT_MAX = 4096 };
+enum { ANSWERS_MAX = 16 << 20 };
 
 static char *record_path(const char *id, const char *part)
 {
@@ -41,13 +43,21 @@ char *rf_fleet_job_payload(const struct rf_fleet_request *request)
                                                       : record_path(request->id, "yaml");
 }
 
-static void expire(const char *directory, time_t seconds)
+/* Returns the bytes that the remaining files occupy. */
+static size_t expire(const char *directory, time_t seconds)
 {
     rf_autodir DIR *entries = opendir(directory);
     struct stat status;
-    for (const struct dirent *entry; entries && (entry = readdir(entries));)
-        if (fstatat(dirfd(entries), entry->d_name, &status, 0) == 0 && time(NULL) - status.st_mtime > seconds)
+    size_t left = 0;
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        if (fstatat(dirfd(entries), entry->d_name, &status, 0) < 0)
+            continue;
+        if (time(NULL) - status.st_mtime > seconds)
             unlinkat(dirfd(entries), entry->d_name, 0);
+        else
+            left += (size_t)status.st_blocks * S_BLKSIZE;
+    }
+    return left;
 }
 
 bool rf_fleet_job_known(const struct rf_fleet_request *request)
@@ -190,14 +200,33 @@ static int perform(const struct rf_fleet_request *request, FILE *output)
     return execute(argv.words, output);
 }
 
+/* A workstation of release 0.2.0 resumes a cut-off answer by repeating the request and skipping the lines that it has.
+ * Failures are ignored, so that a full node still answers. */
+static void keep_answer(const char *path, FILE *output)
+{
+    rf_autofree char *buffer = rf_format("/proc/self/fd/%d", fileno(output));
+    rf_autosecret char *text = NULL;
+    size_t size;
+    if (rf_read_file(buffer, ANSWERS_MAX, &text, &size, NULL) < 0)
+        return;
+    if (expire(ANSWERS, RF_FLEET_LIFETIME) + size > ANSWERS_MAX)
+        rf_remove_tree(ANSWERS, NULL);
+    if (rf_make_dirs(ANSWERS, 0700, NULL) == 0)
+        rf_write_file(path, text, size, 0600, NULL);
+}
+
 int rf_fleet_job_read(const struct rf_fleet_request *request, rf_error **err)
 {
-    rf_autofile FILE *output = fdopen(memfd_create("answer", MFD_CLOEXEC), "r");
+    rf_autofree char *path = rf_format(ANSWERS "/%s", request->id);
+    FILE *kept = fopen(path, "re");
+    rf_autofile FILE *output = kept ?: fdopen(memfd_create("answer", MFD_CLOEXEC), "r");
     if (!output)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot buffer the answer");
     puts("accepted");
     fflush(stdout);
-    const int code = perform(request, output);
+    const int code = kept ? RF_OK : perform(request, output);
+    if (!kept && code == RF_OK)
+        keep_answer(path, output);
     rewind(output);
     relay(output, true);
     printf("exit %d\n", code);

@@ -19,5 +19,5 @@ int rf_fleet_job_follow(const struct rf_fleet_request *request, rf_error **err);
 /* The unit's process: runs the command of the recorded request `id`, and records the result. */
 int rf_fleet_job_work(const char *id, rf_error **err);
 
-/* Runs a request that only reads, and prints its answer. It stores nothing, so it also works on a full disk. */
+/* Runs a request that only reads, and prints its answer. It also works on a full disk. */
 int rf_fleet_job_read(const struct rf_fleet_request *request, rf_error **err);
