@@ -149,6 +149,8 @@ static json_t *details_of(const struct rf_fleet_node *node, const json_t *status
     const bool configured = json_object_get(rf_report_value(status, "profile.digests"), "backup.repository");
     json_object_set_new(details, "backs_up",
                         json_boolean(configured || json_is_integer(json_object_get(details, "backup"))));
+    json_object_set_new(details, "backup_read_only",
+                        json_boolean(json_is_true(rf_report_value(status, "backup.read_only"))));
     json_object_set_new(details, "pending", json_boolean(is_pending(status)));
     return details;
 }

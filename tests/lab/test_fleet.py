@@ -240,14 +240,20 @@ def test_a_drill_node_replaces_all_secrets_but_the_repositorys(fleet):
     with (fleet.station.directory / "base.yaml").open("a") as shared:
         shared.write(f"backup: {{repository: 'rest:https://{SERVER}:9/r', read_only: true}}\n")
     fleet.station.run("apply", *YES, "--only=n2")
+    assert fleet.station.results("backup", *YES, "--only=n2") == {"n2": "skipped"}
     text = fleet.station.run("remove-admin", "bernd", *YES, "--only=n2", "--replace-secrets").stderr
     # It has waited for the following run, which ends like this in a container without disks.
     assert "finished with profile mismatches" in text.split("The backup password is unchanged")[1]
+    fleet.file(2).write_text(OWN.format(2) + "backup: {read_only: false}\n")
+    result = fleet.station.rows("backup", *YES, "--only=n2", status=None)["n2"]["result"]
+    fleet.file(2).write_text(OWN.format(2))
+    assert result == "failed"
 
 
 def test_a_lock_never_leaves_a_node_without_an_admin(fleet):
     node = fleet.nodes[1]
     node.run("richtfest", "fleet", "lock", "bernd")
+    assert "admin/bernd" in node.run("richtfest", "alerts", "list", "--json", check=False).stdout
     assert "last admin" in node.run("richtfest", "fleet", "lock", "anna", check=False).stdout
     fleet.share(["bernd"])
     alone = subprocess.check_output([fleet.station.program, "profile", "flatten", fleet.file(1)], text=True)
@@ -256,6 +262,7 @@ def test_a_lock_never_leaves_a_node_without_an_admin(fleet):
     assert fleet.ssh("true").returncode == 0
     node.run("rm", f"{STATE}/admin-bernd.locked")
     node.run("richtfest", "apply", "-", input=both)
+    assert "admin/" not in node.run("richtfest", "alerts", "list", "--json", check=False).stdout
     assert fleet.ssh("true", "bernd").returncode == 0
 
 
@@ -443,10 +450,15 @@ def test_expired_altered_and_misdirected_requests_change_nothing(fleet):
 
 def test_a_replayed_request_only_gets_the_recorded_answer(fleet):
     before, request = fleet.profiles(), envelope(fleet)
-    answer = serve(fleet, request).stdout
-    assert answer.endswith("exit 0\n") and "Tokyo" in fleet.profiles()[0]
+    pull = envelope(fleet, action="pull", payload="", size=0, replaces="")
+    answer, pulled = serve(fleet, request).stdout, serve(fleet, pull).stdout
+    assert answer.endswith("exit 0\n") and "Tokyo" in fleet.profiles()[0] and "Tokyo" in pulled
     fleet.station.run("apply", *YES)
     assert serve(fleet, request).stdout == answer and fleet.profiles() == before
+    assert serve(fleet, pull).stdout == pulled
+    fleet.nodes[1].run("fallocate", "--length=16M", "/run/richtfest/fleet-answers/large")
+    assert "UTC" in serve(fleet, envelope(fleet, action="pull", payload="", size=0, replaces="")).stdout
+    assert len(fleet.nodes[1].run("ls", "/run/richtfest/fleet-answers").stdout.split()) == 1
 
 
 def test_a_reboot_counts_only_when_the_new_system_is_confirmed(fleet):

@@ -90,19 +90,33 @@ static int check_signer(const struct rf_fleet_batch *batch, rf_error **err)
     return 0;
 }
 
+static bool has_drift(const json_t *row, const char *key)
+{
+    const json_t *drift = json_object_get(row, "drift");
+    for (size_t i = 0; i < json_array_size(drift); i++)
+        if (strcmp(json_string_value(json_array_get(drift, i)) ?: "", key) == 0)
+            return true;
+    return false;
+}
+
 static void skip_without_backups(const struct rf_fleet_batch *batch)
 {
     for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
-        if (task->node->problem || rf_fleet_row_is(task->node->row, "failed") ||
-            json_is_true(json_object_get(task->node->row, "backs_up")))
+        const json_t *row = task->node->row;
+        const bool read_only = json_is_true(json_object_get(row, "backup_read_only"));
+        if (task->node->problem || rf_fleet_row_is(row, "failed") ||
+            (json_is_true(json_object_get(row, "backs_up")) && !read_only))
             continue;
-        if (json_object_get(task->node->digests, "backup.repository")) {
+        if (json_object_get(task->node->digests, "backup.repository") &&
+            (!read_only || has_drift(row, "backup.read_only"))) {
             rf_fleet_task_fail(task,
                                "it lacks the `backup` section of your profile; run 'richtfest fleet apply %s' first",
                                batch->fleet->directory);
             continue;
         }
-        rf_fleet_task_fail(task, "it has no backups, because its stored profile has no `backup` section");
+        rf_fleet_task_fail(task, "%s",
+                           read_only ? "it makes no backups, because `backup.read_only` is set"
+                                     : "it has no backups, because its stored profile has no `backup` section");
         task->state = RF_TASK_SKIPPED;
     }
 }
@@ -167,7 +181,7 @@ const struct rf_subcommand rf_cmd_fleet_backup = {
     .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
     .summary = "back up the nodes' guests now",
     .options = backup_options,
-    .help = "Skips nodes without a `backup` section, and continues after a failure.\n"
+    .help = "Skips nodes without a `backup` section or with `backup.read_only`, and continues after a failure.\n"
             "Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n",
     .run = change,
 };
