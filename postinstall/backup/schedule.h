@@ -6,6 +6,9 @@
 
 #include <time.h>
 
+/* Follows a guest's name in the output of `backup run`. Workstations search for it, so the wording must stay. */
+#define RF_BACKUP_UNCOVERED " is not backed up, because it is not set up or not confirmed on this node"
+
 /* Whether the guest is provisioned, runs on this node and is not excluded from backups. */
 bool rf_backup_covers(const struct rf_node_guest *guest);
 

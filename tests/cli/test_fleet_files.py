@@ -127,6 +127,12 @@ def test_one_customer_does_not_stop_the_backups_of_the_others(fleet):
     assert "fleet apply" in fleet.run("backup", "--yes", "--only=a", status=3).stdout
 
 
+def test_a_backup_with_other_settings_than_the_files_warns(fleet):
+    fleet.add("a", status={"digests": {"backup.repository": ""}}, backup={"repository": "/mnt/b"})
+    fleet.answer("a", "backup")
+    assert "backup.repository" in fleet.rows("backup", "--yes")["a"]["warnings"][0]
+
+
 def test_acknowledging_needs_a_selection(fleet):
     fleet.add("a")
     assert "--only" in fleet.run("audit", "--acknowledge", status=64).stderr

@@ -245,9 +245,9 @@ def test_a_drill_node_replaces_all_secrets_but_the_repositorys(fleet):
     # It has waited for the following run, which ends like this in a container without disks.
     assert "finished with profile mismatches" in text.split("The backup password is unchanged")[1]
     fleet.file(2).write_text(OWN.format(2) + "backup: {read_only: false}\n")
-    result = fleet.station.rows("backup", *YES, "--only=n2", status=None)["n2"]["result"]
+    row = fleet.station.rows("backup", *YES, "--only=n2", status=None)["n2"]
     fleet.file(2).write_text(OWN.format(2))
-    assert result == "failed"
+    assert row["result"] == "failed" and "read_only" in row["message"]
 
 
 def test_a_lock_never_leaves_a_node_without_an_admin(fleet):

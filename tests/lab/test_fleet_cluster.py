@@ -65,6 +65,8 @@ def test_the_files_of_a_cluster_must_agree_on_what_it_shares(fleet, cluster):
     assert "selected or not: n6" in fleet.station.run("plan", "--only=n5").stdout
     write("backup: {repository: /mnt/N}\n")
     assert "disagree" not in fleet.station.run("plan", "--only=n[56]", status=None).stdout
+    fleet.file(6).unlink()
+    assert "profile of its own" in fleet.station.rows("backup", *YES, status=3)["n6"]["message"]
 
 
 def test_an_admin_is_removed_from_a_cluster(fleet, cluster):

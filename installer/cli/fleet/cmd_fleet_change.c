@@ -5,16 +5,26 @@
 #include "image/medium/isofile.h"
 #include "image/medium/region.h"
 #include "installer/cli/fleet/fleet_command.h"
+#include "installer/fleet/backup.h"
 #include "installer/fleet/exposure.h"
 #include "installer/fleet/plan.h"
 #include "installer/fleet/rollout.h"
-#include "installer/fleet/status.h"
 
 #include <string.h>
 
 #define ROLLOUT_HELP                                                                                                   \
     "Changes one node, then five at a time, and stops at the first that fails or gets worse. Repeat the command to\n"  \
     "resume. Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n"
+
+/* A backup breaks nothing, and one customer's failure must not cost the others theirs. */
+static int back_up(struct rf_fleet_command *command)
+{
+    rf_error *error = NULL;
+    if (rf_fleet_command_change_all(command, "backup", &error) < 0)
+        return rf_say_error(error);
+    rf_autojson json_t *details = rf_fleet_backup_review(&command->batch);
+    return rf_fleet_command_end(command, details);
+}
 
 static int roll_out(struct rf_fleet_command *command, const char *action, const json_t *details)
 {
@@ -30,10 +40,10 @@ static int roll_out(struct rf_fleet_command *command, const char *action, const 
     if (count && !command->options.yes && !rf_fleet_confirm(question, "--yes"))
         return RF_BAD_MACHINE;
     fflush(stdout);
-    /* A backup breaks nothing, and one customer's failure must not cost the others theirs. */
-    const int outcome = strcmp(action, "backup") == 0 ? rf_fleet_command_change_all(command, action, &error)
-                                                      : rf_rollout(&command->batch, action, &error);
-    return outcome < 0 ? rf_say_error(error) : rf_fleet_command_end(command, details);
+    if (strcmp(action, "backup") == 0)
+        return back_up(command);
+    return rf_rollout(&command->batch, action, &error) < 0 ? rf_say_error(error)
+                                                           : rf_fleet_command_end(command, details);
 }
 
 static int plan_and_apply(const struct rf_subcommand *self, int argc, char **argv)
@@ -90,37 +100,6 @@ static int check_signer(const struct rf_fleet_batch *batch, rf_error **err)
     return 0;
 }
 
-static bool has_drift(const json_t *row, const char *key)
-{
-    const json_t *drift = json_object_get(row, "drift");
-    for (size_t i = 0; i < json_array_size(drift); i++)
-        if (strcmp(json_string_value(json_array_get(drift, i)) ?: "", key) == 0)
-            return true;
-    return false;
-}
-
-static void skip_without_backups(const struct rf_fleet_batch *batch)
-{
-    for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
-        const json_t *row = task->node->row;
-        const bool read_only = json_is_true(json_object_get(row, "backup_read_only"));
-        if (task->node->problem || rf_fleet_row_is(row, "failed") ||
-            (json_is_true(json_object_get(row, "backs_up")) && !read_only))
-            continue;
-        if (json_object_get(task->node->digests, "backup.repository") &&
-            (!read_only || has_drift(row, "backup.read_only"))) {
-            rf_fleet_task_fail(task,
-                               "it lacks the `backup` section of your profile; run 'richtfest fleet apply %s' first",
-                               batch->fleet->directory);
-            continue;
-        }
-        rf_fleet_task_fail(task, "%s",
-                           read_only ? "it makes no backups, because `backup.read_only` is set"
-                                     : "it has no backups, because its stored profile has no `backup` section");
-        task->state = RF_TASK_SKIPPED;
-    }
-}
-
 static int change(const struct rf_subcommand *self, int argc, char **argv)
 {
     rf_autofleetcommand struct rf_fleet_command command = {0};
@@ -135,7 +114,7 @@ static int change(const struct rf_subcommand *self, int argc, char **argv)
     if (rf_fleet_command_ask(&command, &error) < 0 || (command.batch.iso && check_signer(&command.batch, &error) < 0))
         return rf_say_error(error);
     if (self == &rf_cmd_fleet_backup)
-        skip_without_backups(&command.batch);
+        rf_fleet_backup_select(&command.batch);
     return roll_out(&command, action, NULL);
 }
 

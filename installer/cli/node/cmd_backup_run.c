@@ -92,9 +92,7 @@ static void report_uncovered(struct rf_backup_command *command, const struct rf_
     if (rf_guest_restoring(guest))
         rf_backup_command_job(command, (struct rf_job){RF_JOB_BACKUP, guest}, work_guest, options);
     else
-        fprintf(stderr,
-                "richtfest: warning: %s is not backed up, because it is not set up or not confirmed on this node\n",
-                guest->asked->name);
+        fprintf(stderr, "richtfest: warning: %s" RF_BACKUP_UNCOVERED "\n", guest->asked->name);
 }
 
 static void run_all(struct rf_backup_command *command, enum rf_job_kind kind, const struct options *options)
