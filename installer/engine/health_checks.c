@@ -325,6 +325,7 @@ const struct rf_check rf_checks[] = {
     {"*", JOBS, job_failed, .fails = true, .summary = "the backups", .needs_records = true},
     {"*/overdue", JOBS, job_overdue, .fails = true, .summary = "the backups", .needs_records = true},
     {"backup/", "backup", .list = "problems", .summary = "the backups", .event = true, .needs_records = true},
+    {"backup/", "former_backup", .list = "problems", .event = true, .needs_records = true},
     {"replication/", "replication", .list = "problems", .summary = "the replication", .event = true,
      .needs_records = true},
     {"operation/", "operations", .list = "problems", .summary = "an unfinished operation", .event = true},

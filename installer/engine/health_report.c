@@ -23,6 +23,7 @@
 #include "installer/status/trusted_keys.h"
 #include "installer/status/undelivered.h"
 #include "installer/status/upkeep_status.h"
+#include "postinstall/backup/problems.h"
 #include "postinstall/backup/status.h"
 #include "postinstall/ha/problems.h"
 #include "postinstall/libvirt/pool.h"
@@ -168,6 +169,7 @@ static void add_modelled(json_t *report, rf_runner *runner, enum rf_report_depth
     add_if_any(report, "operations", rf_activity_status(node.model, time(NULL)));
     add_if_any(report, "trusted", known && depth != RF_REPORT_WATCHED ? rf_trusted_keys(node.model) : NULL);
     add_if_any(report, "backup", rf_backup_status(node.model));
+    add_if_any(report, "former_backup", rf_backup_former_status(node.model));
     add_if_any(report, "replication", known ? rf_replication_status(node.model, time(NULL)) : NULL);
 }
 

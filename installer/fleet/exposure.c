@@ -142,10 +142,13 @@ bool rf_fleet_key_works(const struct rf_fleet_node *node, const json_t *keys, co
 json_t *rf_fleet_leftovers(const struct rf_fleet_node *node, const json_t *keys)
 {
     const char *old_password = rf_fleet_row_alert(node->row, "backup-key/old");
+    const char *kept_password = rf_fleet_row_alert(node->row, "backup-key/unchanged");
     rf_autojson json_t *listed = rf_keys_without_admin(node->trusted);
     json_t *texts = json_array();
     if (old_password)
         add(texts, "left to do:", old_password);
+    if (kept_password)
+        add(texts, "left to do:", kept_password);
     for (size_t i = 0; i < json_array_size(listed); i++) {
         const char *key = rf_json_string(json_array_get(listed, i), "key"),
                    *where = rf_json_string(json_array_get(listed, i), "where");

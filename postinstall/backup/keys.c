@@ -268,11 +268,16 @@ int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error 
 }
 
 /* The mark lies on the unencrypted array, so it holds too little of the digest to test a guess against. */
-static char *password_mark(const rf_node_model *model)
+char *rf_backup_password_mark(const char *path)
 {
     char digest[RF_SHA256_HEX];
-    rf_autofree char *path = rf_backup_keys_path(model, "password");
     return rf_sha256_file(path, digest, NULL, NULL, NULL) < 0 ? NULL : rf_format("%.*s", MARK_DIGITS, digest);
+}
+
+static char *password_mark(const rf_node_model *model)
+{
+    rf_autofree char *path = rf_backup_keys_path(model, "password");
+    return rf_backup_password_mark(path);
 }
 
 int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err)

@@ -60,3 +60,6 @@ bool rf_backup_key_exported(const rf_node_model *model);
 
 /* For the installer: records it below `state` (RF_STATE_DIR) for a password that came from an export. */
 int rf_backup_key_mark_imported(const char *state, const char *password, rf_error **err);
+
+/* A short digest of a password file, which the caller frees; NULL if it cannot be read. */
+char *rf_backup_password_mark(const char *path);

@@ -155,6 +155,20 @@ static void add_restores(json_t *problems, const rf_node_model *model)
     }
 }
 
+static void add_passwords(json_t *problems, const rf_node_model *model)
+{
+    const bool read_only = model->profile->backup.read_only;
+    if (rf_backup_rotation_pending(model))
+        add(problems, WARNS, "backup-key", "/old",
+            "a former admin's backup password still works; %srun 'richtfest state export', then 'richtfest backup "
+            "login'",
+            read_only ? "remove `backup.read_only`, " : "");
+    if (rf_backup_rotation_skipped(model))
+        add(problems, WARNS, "backup-key", "/unchanged",
+            "a former admin may know this node's backup password; run 'richtfest admin revoke NAME' %s",
+            read_only ? "on the node that writes to the repository, then 'richtfest backup login' here" : "again");
+}
+
 json_t *rf_backup_problems(const rf_node_model *model, const json_t *findings, time_t now)
 {
     size_t count;
@@ -164,10 +178,19 @@ json_t *rf_backup_problems(const rf_node_model *model, const json_t *findings, t
     add_restores(problems, model);
     for (size_t i = 0; i < count; i++)
         add_job(problems, model, jobs[i], findings, now);
-    if (rf_backup_rotation_pending(model))
-        add(problems, WARNS, "backup-key", "/old",
-            "a former admin's backup password still works; %srun 'richtfest state export', then 'richtfest backup "
-            "login'",
-            model->profile->backup.read_only ? "remove `backup.read_only`, " : "");
+    add_passwords(problems, model);
     return problems;
+}
+
+json_t *rf_backup_former_status(const rf_node_model *model)
+{
+    rf_autofree char *record = model->profile->backup.repository ? NULL : rf_backup_rotation_record(model);
+    if (!record)
+        return NULL;
+    json_t *problems = json_array();
+    add(problems, WARNS, "backup-key", "/old",
+        "a former admin's backup password still works; restore the `backup` section to remove it, or delete %s once "
+        "that repository is gone",
+        record);
+    return json_pack("{s:o}", "problems", problems);
 }

@@ -15,6 +15,8 @@
 
 enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536 };
 
+static const char *const key_sets[] = {RF_BACKUP_KEYS, RF_BACKUP_OWN_KEYS};
+
 static json_t *list_keys(const rf_restic *restic, rf_error **err)
 {
     rf_autofree char *text = NULL;
@@ -79,6 +81,41 @@ bool rf_backup_rotation_pending(const rf_node_model *model)
 {
     rf_autofree char *path = rf_backup_keys_path(model, RETIRED);
     return rf_backup_keys_writable(model) && rf_exists(path);
+}
+
+char *rf_backup_rotation_record(const rf_node_model *model)
+{
+    for (size_t i = rf_backup_keys_writable(model) ? 0 : 1; i < RF_COUNT(key_sets); i++) {
+        rf_autofree char *path = rf_node_path(model, "%s/" RETIRED, key_sets[i]);
+        if (rf_exists(path))
+            return RF_STEAL(path);
+    }
+    return NULL;
+}
+
+/* Named after the password, so that it lapses however that is replaced. NULL without a password. */
+static char *skip_mark(const rf_node_model *model, const char *password_file)
+{
+    rf_autofree char *mark = rf_backup_password_mark(password_file);
+    return mark ? rf_node_path(model, RF_BACKUP_STATE "/unchanged-%s", mark) : NULL;
+}
+
+int rf_backup_skip_rotation(const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE);
+    for (size_t i = 0; i < RF_COUNT(key_sets); i++) {
+        rf_autofree char *password = rf_node_path(model, "%s/password", key_sets[i]),
+                         *mark = skip_mark(model, password);
+        if (mark && (rf_make_dirs(state, 0700, err) < 0 || rf_write_file(mark, "", 0, 0600, err) < 0))
+            return -1;
+    }
+    return 0;
+}
+
+bool rf_backup_rotation_skipped(const rf_node_model *model)
+{
+    rf_autofree char *password = rf_backup_keys_path(model, "password"), *mark = skip_mark(model, password);
+    return mark && rf_exists(mark);
 }
 
 static int install_next(const char *keys, const char *suffix, rf_error **err)

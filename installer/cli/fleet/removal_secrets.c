@@ -43,7 +43,8 @@ static void add_member(const struct removal *self, const struct rf_fleet_node *n
     if (!member || !covers(member, node))
         return;
     rf_autofree char *mark = rf_fleet_state_path(&self->command.fleet, member->id, self->mark);
-    secrets->outdated |= rf_exists(mark);
+    secrets->outdated |= rf_exists(mark) || (rf_fleet_row_alert(member->row, "backup-key/unchanged") &&
+                                             !json_is_true(json_object_get(member->row, "backup_read_only")));
     secrets->replaced |= json_is_true(former);
     secrets->led |= revokes_itself(member) && json_is_true(json_object_get(member->row, "fleet"));
 }

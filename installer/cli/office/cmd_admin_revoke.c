@@ -87,6 +87,8 @@ static json_t *manual_steps(const rf_node_model *model)
         {rf_node_vpn(model), "Set up every VPN device again ('richtfest vpn show'), and remove the admin's own peers."},
         {profile->backup.read_only, "The backup password is unchanged, because of `backup.read_only`. Run this command "
                                     "on the node that writes to the repository."},
+        {!profile->backup.repository && rf_backup_rotation_skipped(model),
+         "The password of earlier backups is unchanged, because the profile has no `backup` section."},
         {profile->mail.user, "Change the mailbox's password, and run 'richtfest mail login'."},
         {profile->directories_count,
          "Change the node's password in each existing domain ('richtfest directory login')."},
@@ -121,8 +123,8 @@ static int rotate(const char *name, const struct options *options, rf_error **er
     if (rf_backup_command_open(&command, err) < 0 || admit(command.node.model, name, options->yes, err) < 0)
         return -1;
     const rf_node_model *model = command.node.model;
-    if (model->profile->backup.repository && !model->profile->backup.read_only &&
-        rf_backup_rotate(&command.backup, err) < 0)
+    const bool writes = model->profile->backup.repository && !model->profile->backup.read_only;
+    if ((writes ? rf_backup_rotate(&command.backup, err) : rf_backup_skip_rotation(model, err)) < 0)
         return rf_wrap(err, "cannot replace the backup password; VPN keys and guest passwords are unchanged");
     if (rf_rotation_record(model, err) < 0 || rf_vpn_revoke_generated(model, err) < 0)
         return -1;
