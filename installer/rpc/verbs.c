@@ -8,6 +8,7 @@
 #include "installer/rpc/move_verbs.h"
 #include "installer/run/audit.h"
 #include "installer/status/cluster_status.h"
+#include "postinstall/backup/creation.h"
 #include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/share.h"
@@ -39,6 +40,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "share", .handle = rf_verb_share},
     {.name = "validate", .handle = rf_verb_validate},
     {.name = RF_BACKUP_KEYS_VERB, .handle = rf_verb_backup_keys},
+    {.name = RF_CREATING_VERB, .handle = rf_verb_backup_creating},
     {.name = "status", .handle = rf_verb_status},
     {.name = "ticket", .handle = rf_verb_ticket},
     {.name = "admit", .handle = rf_verb_admit},

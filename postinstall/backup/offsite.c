@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/run/argv.h"
+#include "postinstall/backup/creation.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/offsite_data.h"
 #include "postinstall/backup/open.h"
@@ -46,7 +47,7 @@ static rf_restic *prepare(const rf_node_model *model, const char *keys, const ch
 rf_restic *rf_offsite_create(const rf_node_model *model, const char *keys, rf_error **err)
 {
     rf_autorestic rf_restic *restic = prepare(model, keys, NULL, err);
-    rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, true, err) : NULL;
+    rf_autojson json_t *snapshots = restic ? rf_repository_list(model, restic, true, NULL, err) : NULL;
     return snapshots ? RF_STEAL(restic) : NULL;
 }
 
@@ -107,7 +108,8 @@ int rf_offsite_check_distinct(struct rf_backup *backup, const rf_restic *copy, r
 static int list(struct offsite *self, rf_error **err)
 {
     json_decref(self->snapshots);
-    self->snapshots = rf_restic_snapshots(self->restic, !self->last && !json_object_size(self->findings), err);
+    const bool create = !self->last && !json_object_size(self->findings);
+    self->snapshots = rf_repository_list(self->backup->model, self->restic, create, NULL, err);
     return self->snapshots ? 0 : -1;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/backup/creation.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/series.h"
@@ -317,7 +318,7 @@ json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access acc
     survey.unreadable = json_array();
     rf_autojson json_t *snapshots = rf_survey_check_storage(model, &error) < 0
                                         ? NULL
-                                        : rf_restic_survey(backup->restic, create, survey.unreadable, &error);
+                                        : rf_repository_list(model, backup->restic, create, survey.unreadable, &error);
     if (!snapshots) {
         record_failure(model, error);
         if (err)

@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`richtfest fleet` and a cluster of two nodes in containers."""
 
+import subprocess
+
 import pytest
 
+from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.container_site import SERVER
 from richtfest_lab.nodes.fleet_site import OWN, PROFILE
 from test_fleet import YES, offline, opened
 
@@ -108,3 +112,15 @@ def test_each_repository_of_a_cluster_gets_a_new_password(fleet, cluster):
     assert remove() == {"n5": "unchanged", "n6": "unchanged"}
     cluster[0].run("rm", f"{STATE}/admin-bernd.revoked")  # as if only the member had replaced its secrets
     assert remove() == {"n5": "done", "n6": "unchanged"}
+
+
+def test_members_that_start_together_create_one_repository(fleet, cluster, tmp_path):
+    server = fleet.enter_context(subprocess.Popen(
+        [*fleet.station.inside, rest_server.program(), "--no-auth", f"--path={tmp_path}", f"--listen={SERVER}:8001"]))
+    fleet.callback(server.kill)
+    section = f"backup: {{repository: 'rest:http://{SERVER}:8001/r'}}\n"
+    for number in (5, 6):
+        fleet.file(number).write_text(OWN.format(number) + CLUSTER + section)
+    fleet.station.run("apply", *YES, "--wait=120")
+    assert fleet.station.results("backup", *YES) == {"n5": "done", "n6": "done"}
+    assert len(list(tmp_path.glob("r/keys/*"))) == 1

@@ -4,6 +4,7 @@
 #include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "installer/cli/node/backup_command.h"
+#include "postinstall/backup/creation.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/offsite.h"
 #include "postinstall/backup/open.h"
@@ -75,7 +76,7 @@ static int store_credentials(rf_runner *runner, const rf_node_model *model, cons
     if (!keys || rf_records_copy(stored, keys, err) < 0 || rf_backup_credentials_store(keys, given, err) < 0)
         return -1;
     rf_autorestic rf_restic *restic = rf_restic_new(model->profile, keys, NULL, err);
-    rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, true, err) : NULL;
+    rf_autojson json_t *snapshots = restic ? rf_repository_list(model, restic, true, NULL, err) : NULL;
     if (!snapshots || (concerns_copy(given) && try_copy(model, keys, err) < 0))
         return rf_wrap(err, "the input was not stored");
     return rf_backup_keys_writable(model) ? rf_backup_credentials_store(stored, given, err)
