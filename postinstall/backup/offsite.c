@@ -58,18 +58,6 @@ rf_restic *rf_offsite_open(const struct rf_backup *backup, rf_error **err)
     return prepare(backup->model, keys, cache, err);
 }
 
-static json_t *read_config(const rf_restic *restic, rf_error **err)
-{
-    rf_autofree char *text = NULL;
-    if (rf_restic_run(restic, RF_ARGV("cat", "--quiet", "--no-lock", "config"), &text, err) < 0)
-        return NULL;
-    rf_autojson json_t *config = json_loads(text, 0, NULL);
-    if (rf_json_string(config, "id"))
-        return RF_STEAL(config);
-    rf_fail(err, RF_FAILED, "cannot read the id of a repository");
-    return NULL;
-}
-
 static bool same_snapshots(const json_t *one, const json_t *other)
 {
     for (size_t i = 0; i < json_array_size(one); i++)
@@ -82,7 +70,8 @@ static bool same_snapshots(const json_t *one, const json_t *other)
  * is listed before and after the copy, because a backup may end in between. */
 static int check_distinct(struct rf_backup *backup, const rf_restic *copy, const json_t *copied, rf_error **err)
 {
-    rf_autojson json_t *first = read_config(backup->restic, err), *second = first ? read_config(copy, err) : NULL;
+    rf_autojson json_t *first = rf_restic_identity(backup->restic, err),
+                       *second = first ? rf_restic_identity(copy, err) : NULL;
     if (!second)
         return -1;
     if (!json_equal(json_object_get(first, "id"), json_object_get(second, "id")))

@@ -272,7 +272,10 @@ int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_
 {
     rf_autofree char *log = rf_child_text(child->log);
     const char *cause = NULL, *at = NULL;
-    if (child->status == EXIT_PASSWORD)
+    if (child->status == EXIT_PASSWORD && restic->copy)
+        cause = "wrong repository password; the copy must have that of the first repository, see " RF_DOCS
+                "/how-to/people-and-passwords.md#when-an-admin-leaves";
+    else if (child->status == EXIT_PASSWORD)
         cause = "wrong repository password; store the right one as RESTIC_PASSWORD with 'richtfest backup login'";
     else if (child->status == EXIT_NO_REPOSITORY)
         cause = "there is no repository; check that its storage is connected ('richtfest backup login' would start an "
@@ -318,6 +321,18 @@ int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **
     if (ret_out)
         *ret_out = rf_child_text(child.out);
     return 0;
+}
+
+json_t *rf_restic_identity(const rf_restic *restic, rf_error **err)
+{
+    rf_autofree char *text = NULL;
+    if (rf_restic_run(restic, RF_ARGV("cat", "--quiet", "--no-lock", "config"), &text, err) < 0)
+        return NULL;
+    rf_autojson json_t *config = json_loads(text, 0, NULL);
+    json_t *identity = json_pack("{s:s,s:s}", "id", rf_json_string(config, "id"), "repository", restic->repository);
+    if (!identity)
+        rf_fail(err, RF_FAILED, "cannot read the id of a repository");
+    return identity;
 }
 
 /* restic would retry for a quarter of an hour. That suits a transfer, but not the first contact. */

@@ -39,6 +39,9 @@ int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error *
 /* Both at once. *ret_out (optional) is the standard output, which the caller frees. */
 int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **ret_out, rf_error **err);
 
+/* {"id", "repository" (its address)}, which the caller owns. */
+json_t *rf_restic_identity(const rf_restic *restic, rf_error **err);
+
 /* Replaces this process with restic; returns only on failure. */
 int rf_restic_exec(const rf_restic *restic, const char *const *arguments, rf_error **err);
 

@@ -11,7 +11,9 @@
 
 #include <string.h>
 
-#define RETIRED "retired.json" /* {ID: true} of restic's keys */
+/* By the id of a restic key, the places that hold it: rf_restic_identity and the "node" that has retired it there.
+ * Release 0.2.0 stores `true` instead. */
+#define RETIRED "retired.json"
 
 enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536 };
 
@@ -35,16 +37,31 @@ static int open_copy(const rf_node_model *model, const char *keys, rf_restic **r
     return model->profile->backup.copy.repository && !(*ret_copy = rf_offsite_create(model, keys, err)) ? -1 : 0;
 }
 
+static int save_retired(const char *path, const json_t *retired, rf_error **err)
+{
+    rf_autofree char *text = rf_json_text(retired);
+    return json_object_size(retired) ? rf_write_file(path, text, strlen(text), 0600, err) : rf_remove_file(path, err);
+}
+
+static void add_place(json_t *retired, const char *key, json_t *place)
+{
+    if (!json_is_array(json_object_get(retired, key)))
+        json_object_set_new(retired, key, json_array());
+    json_array_append(json_object_get(retired, key), place);
+}
+
 static int retire_current_key(const struct rf_backup *backup, const rf_restic *restic, rf_error **err)
 {
     rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED);
-    rf_autojson json_t *keys = list_keys(restic, err);
+    rf_autojson json_t *keys = list_keys(restic, err), *place = keys ? rf_restic_identity(restic, err) : NULL;
     rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, NULL) ?: json_object();
+    if (!place)
+        return -1;
+    json_object_set_new(place, "node", json_string(backup->model->profile->node.id));
     for (size_t i = 0; i < json_array_size(keys); i++)
         if (json_is_true(json_object_get(json_array_get(keys, i), "current")))
-            json_object_set(retired, rf_json_string(json_array_get(keys, i), "id"), json_true());
-    rf_autofree char *text = rf_json_text(retired);
-    return keys ? rf_write_file(path, text, strlen(text), 0600, err) : -1;
+            add_place(retired, rf_json_string(json_array_get(keys, i), "id"), place);
+    return save_retired(path, retired, err);
 }
 
 static int add_password(const struct rf_backup *backup, const rf_restic *copy, rf_error **err)
@@ -160,7 +177,9 @@ static int remove_key(const struct rf_backup *backup, const rf_restic *restic, c
     return 0;
 }
 
-static int remove_keys(const struct rf_backup *backup, const rf_restic *restic, const json_t *retired, rf_error **err)
+/* Appends the repository's identity to `cleaned`. */
+static int remove_keys(const struct rf_backup *backup, const rf_restic *restic, const json_t *retired, json_t *cleaned,
+                       rf_error **err)
 {
     rf_autojson json_t *keys = list_keys(restic, err);
     for (size_t i = 0; i < json_array_size(keys); i++) {
@@ -168,7 +187,38 @@ static int remove_keys(const struct rf_backup *backup, const rf_restic *restic, 
         if (json_object_get(retired, rf_json_string(key, "id")) && remove_key(backup, restic, key, err) < 0)
             return -1;
     }
-    return keys ? 0 : -1;
+    return keys ? json_array_append_new(cleaned, rf_restic_identity(restic, err)) : -1;
+}
+
+/* A member's own keys begin as a copy of the cluster's, whose places remain the leader's job. */
+static bool is_done(const rf_node_model *model, const json_t *place, const json_t *cleaned)
+{
+    for (size_t i = 0; i < json_array_size(cleaned); i++) {
+        const json_t *one = json_array_get(cleaned, i);
+        if (json_equal(json_object_get(one, "id"), json_object_get(place, "id")) &&
+            json_equal(json_object_get(one, "repository"), json_object_get(place, "repository")))
+            return true;
+    }
+    return rf_backup_keys_own(model->root, model->profile) &&
+           strcmp(rf_json_string(place, "node") ?: "", model->profile->node.id) != 0;
+}
+
+static int keep_unfinished(const rf_node_model *model, const char *path, json_t *retired, const json_t *cleaned,
+                           rf_error **err)
+{
+    rf_autojson json_t *left = json_object();
+    for (void *at = json_object_iter(retired); at; at = json_object_iter_next(retired, at))
+        for (size_t i = 0; i < json_array_size(json_object_iter_value(at)); i++) {
+            json_t *place = json_array_get(json_object_iter_value(at), i);
+            if (is_done(model, place, cleaned))
+                continue;
+            add_place(left, json_object_iter_key(at), place);
+            fprintf(stderr,
+                    "richtfest: warning: the old password may still open the repository that was at %s; log in "
+                    "again once it is back, or delete %s if it is gone for good\n",
+                    rf_json_string(place, "repository") ?: "?", path);
+        }
+    return save_retired(path, left, err);
 }
 
 int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err)
@@ -177,10 +227,11 @@ int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err)
         return 0;
     rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED),
                      *keys = rf_backup_keys_path(backup->model, "");
-    rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, err);
+    rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, err), *cleaned = json_array();
     rf_autorestic rf_restic *copy = NULL;
-    if (!retired || remove_keys(backup, backup->restic, retired, err) < 0 ||
-        open_copy(backup->model, keys, &copy, err) < 0 || (copy && remove_keys(backup, copy, retired, err) < 0))
+    if (!retired || remove_keys(backup, backup->restic, retired, cleaned, err) < 0 ||
+        open_copy(backup->model, keys, &copy, err) < 0 ||
+        (copy && remove_keys(backup, copy, retired, cleaned, err) < 0))
         return -1;
-    return rf_remove_file(path, err);
+    return keep_unfinished(backup->model, path, retired, cleaned, err);
 }

@@ -25,5 +25,6 @@ bool rf_backup_rotation_skipped(const rf_node_model *model);
 /* Switches to the next SSH key if there is one, and fails if the server refuses it. */
 int rf_backup_use_next_ssh_key(const rf_node_model *model, rf_error **err);
 
-/* Removes the old passwords from the open repository, if a rotation is pending. */
+/* Removes the old passwords from the open repository and its copy, if a rotation is pending. It stays pending, with a
+ * warning, while another repository has one of them. */
 int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err);

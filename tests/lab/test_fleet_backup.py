@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.fleet_site import OWN, PROFILE
 from test_fleet import YES, opened
 
@@ -30,6 +31,16 @@ def fleet(formed):
     return formed
 
 
+def alerts(fleet):
+    listed = json.loads(fleet.nodes[1].run("richtfest", "alerts", "list", "--json", check=False).stdout)
+    return [key for key in listed if key.startswith("backup-key/")]
+
+
+def test_a_node_without_a_backup_password_replaces_its_other_secrets(fleet):
+    """First, because a backup creates the password."""
+    assert "backup login" not in fleet.nodes[1].run("richtfest", "admin", "revoke", "--yes", "carla").stdout
+
+
 def test_a_guest_without_a_backup_fails_its_node(fleet):
     stored = fleet.nodes[1].path(PROFILE)
     stored.write_text(stored.read_text() + "guests: [{name: web, recipe: debian}]\n")
@@ -37,19 +48,39 @@ def test_a_guest_without_a_backup_fails_its_node(fleet):
 
 
 def test_a_password_that_a_drill_has_kept_is_replaced_later(fleet):
-    def alerts():
-        listed = json.loads(fleet.nodes[1].run("richtfest", "alerts", "list", "--json", check=False).stdout)
-        return [key for key in listed if key.startswith("backup-key/")]
-
     def remove():
         return fleet.station.rows("remove-admin", "bernd", *YES, "--replace-secrets")["n1"]
 
     fleet.station.run("backup", *YES)
     apply(fleet, DRILL)
-    assert "backup password" in " ".join(remove()["warnings"]) and alerts() == ["backup-key/unchanged"]
+    assert "backup password" in " ".join(remove()["warnings"]) and alerts(fleet) == ["backup-key/unchanged"]
     assert remove()["result"] == "unchanged"
     apply(fleet, WRITING)
-    assert remove()["result"] == "done" and alerts() == ["backup-key/old"]
+    assert remove()["result"] == "done" and alerts(fleet) == ["backup-key/old"]
     assert "still works" in " ".join(fleet.station.rows("backup", *YES)["n1"]["warnings"])
     apply(fleet, "")
-    assert alerts() == ["backup-key/old"]
+    assert alerts(fleet) == ["backup-key/old"]
+
+
+def test_the_alert_lasts_until_every_repository_has_lost_the_old_password(fleet):
+    def log_in():
+        return node.run("sh", "-ec", "richtfest state export >/dev/null; richtfest backup login </dev/null").stdout
+
+    node = fleet.nodes[1]
+    apply(fleet, "backup: {repository: /mnt/b, copy: {repository: /mnt/c}}\n")
+    node.run("sh", "-ec", f"richtfest backup run; cp {STATE}/ca/backup/password /run/old")
+    node.run("sh", "-ec", "richtfest admin revoke --yes carla; mv /mnt/c /mnt/away")
+    assert "/mnt/c" in log_in() and alerts(fleet) == ["backup-key/old"]
+    node.run("sh", "-ec", "rm -r /mnt/c; mv /mnt/away /mnt/c")
+    log_in()
+    assert not alerts(fleet)
+    assert "wrong password" in node.run("restic", "-r/mnt/c", "-p/run/old", "snapshots", check=False).stdout
+
+
+def test_a_rotation_that_release_0_2_has_begun_is_finished(fleet):
+    node = fleet.nodes[1]
+    node.run("sh", "-ec", "richtfest backup run; richtfest admin revoke --yes carla; richtfest state export")
+    record = node.path(f"{STATE}/ca/backup/retired.json")
+    record.write_text(json.dumps(dict.fromkeys(json.loads(record.read_text()), True)))
+    node.run("richtfest", "backup", "login", input="")
+    assert not alerts(fleet) and len(node.run("ls", "/mnt/b/keys").stdout.split()) == 1

@@ -3,6 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/core/private.h"
 #include "base/run/hangup.h"
 #include "installer/cli/json_output.h"
 #include "installer/cli/node/backup_command.h"
@@ -38,6 +39,8 @@ static int admit(const rf_node_model *model, const char *name, bool confirmed, r
                            name);
         rf_append(&admins, "%s%s", i ? ", " : "", profile->node.admins[i].name);
     }
+    if (rf_private_there(model->root, err) < 0) /* a locked node would seem to have no backup password */
+        return -1;
     if (!rf_backup_keys_writable(model))
         return rf_fail(err, RF_BAD_MACHINE, "run this on the cluster's leader; see 'richtfest cluster status'");
     if (rf_sources_have(ssh, RF_SOURCE_VPN) && !rf_sources_have_address(ssh))
@@ -51,6 +54,12 @@ static int admit(const rf_node_model *model, const char *name, bool confirmed, r
                        admins);
     fprintf(stderr, "The new passwords go to: %s\n", admins);
     return 0;
+}
+
+static bool replaces_backup_password(const rf_node_model *model)
+{
+    rf_autofree char *password = rf_backup_keys_path(model, "password");
+    return model->profile->backup.repository && !model->profile->backup.read_only && rf_exists(password);
 }
 
 static void add_backup_steps(json_t *steps, const rf_node_model *model)
@@ -107,7 +116,7 @@ static json_t *manual_steps(const rf_node_model *model)
                               "'richtfest secrets show'.",
                               "Run 'richtfest state export', and replace every older export, also in ISOs.");
     add_key_steps(steps, model);
-    if (profile->backup.repository && !profile->backup.read_only)
+    if (replaces_backup_password(model))
         add_backup_steps(steps, model);
     for (size_t i = 0; i < RF_COUNT(rest); i++)
         if (rest[i].applies)
@@ -123,8 +132,8 @@ static int rotate(const char *name, const struct options *options, rf_error **er
     if (rf_backup_command_open(&command, err) < 0 || admit(command.node.model, name, options->yes, err) < 0)
         return -1;
     const rf_node_model *model = command.node.model;
-    const bool writes = model->profile->backup.repository && !model->profile->backup.read_only;
-    if ((writes ? rf_backup_rotate(&command.backup, err) : rf_backup_skip_rotation(model, err)) < 0)
+    const bool replaces = replaces_backup_password(model);
+    if ((replaces ? rf_backup_rotate(&command.backup, err) : rf_backup_skip_rotation(model, err)) < 0)
         return rf_wrap(err, "cannot replace the backup password; VPN keys and guest passwords are unchanged");
     if (rf_rotation_record(model, err) < 0 || rf_vpn_revoke_generated(model, err) < 0)
         return -1;
