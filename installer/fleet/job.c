@@ -218,8 +218,10 @@ static void keep_answer(const char *path, FILE *output)
 int rf_fleet_job_read(const struct rf_fleet_request *request, rf_error **err)
 {
     rf_autofree char *path = rf_format(ANSWERS "/%s", request->id);
-    FILE *kept = fopen(path, "re");
-    rf_autofile FILE *output = kept ?: fdopen(memfd_create("answer", MFD_CLOEXEC), "r");
+    rf_autofile FILE *output = fopen(path, "re");
+    const bool kept = output != NULL;
+    if (!kept)
+        output = fdopen(memfd_create("answer", MFD_CLOEXEC), "r");
     if (!output)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot buffer the answer");
     puts("accepted");
