@@ -216,20 +216,13 @@ struct rf_rest_login rf_backup_rest_login(const json_t *credentials, const char 
                                   rf_json_string(credentials, copy ? "COPY_REST_PASSWORD" : "RESTIC_REST_PASSWORD")};
 }
 
-/* The former password may be the only key to another repository. */
 static int replace_password(const char *keys, const char *password, rf_error **err)
 {
-    char digest[RF_SHA256_HEX];
     rf_autofree char *path = rf_format("%s/password", keys);
-    rf_autosecret char *former = rf_read_line(path);
     if (!*password)
         return rf_fail(err, RF_USAGE, PASSWORD " must not be empty");
-    if (former && strcmp(former, password) != 0) {
-        rf_sha256(former, strlen(former), digest);
-        rf_autofree char *kept = rf_format("%s.before-%.8s", path, digest);
-        if (rf_write_file(kept, former, strlen(former), 0600, err) < 0)
-            return -1;
-    }
+    if (rf_backup_keep_password(keys, password, err) < 0)
+        return -1;
     return rf_write_file(path, password, strlen(password), 0600, err);
 }
 

@@ -20,7 +20,10 @@ int rf_backup_open(struct rf_backup *backup, enum rf_backup_access access, rf_er
     backup->snapshots = rf_survey_take(backup, access, err);
     backup->access = access;
     backup->listed = rf_now();
-    return backup->snapshots ? 0 : -1;
+    if (!backup->snapshots)
+        return -1;
+    rf_backup_keys_opened(model->root, model->profile);
+    return 0;
 }
 
 int rf_backup_reopen(struct rf_backup *backup, rf_error **err)

@@ -2,6 +2,7 @@
 #include "postinstall/cluster/backup_keys.h"
 
 #include "base/core/config_file.h"
+#include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/sections.h"
@@ -9,6 +10,7 @@
 #include <string.h>
 
 #define REPOSITORY RF_BACKUP_OWN_KEYS "/repository"
+#define SUPERSEDED RF_BACKUP_OWN_KEYS "/.superseded" /* the repository that the shared keys have opened since */
 
 enum { FILE_MAX = 65536 };
 
@@ -53,14 +55,39 @@ static int write_keys(const char *directory, json_t *keys, bool replace, rf_erro
     return replace && !json_object_get(keys, RF_BACKUP_CA) ? rf_remove_file(authority, err) : 0;
 }
 
-/* Keys of a former repository of its own stay, like the shared ones when `backup.repository` changes. */
+void rf_backup_keys_opened(const char *root, const rf_profile *profile)
+{
+    rf_autofree char *own = rf_format("%s" RF_BACKUP_OWN_KEYS, root);
+    if (rf_exists(own) && !rf_backup_keys_own(root, profile))
+        rf_config_file_set(root, SUPERSEDED, profile->backup.repository, 0600, NULL);
+}
+
+int rf_backup_keep_password(const char *keys, const char *next, rf_error **err)
+{
+    char digest[RF_SHA256_HEX];
+    rf_autofree char *path = rf_format("%s/password", keys);
+    rf_autosecret char *former = rf_read_line(path);
+    if (!former || strcmp(former, next) == 0)
+        return 0;
+    rf_sha256(former, strlen(former), digest);
+    rf_autofree char *kept = rf_format("%s.before-%.8s", path, digest);
+    return rf_write_file(kept, former, strlen(former), 0600, err);
+}
+
+/* Keys of a former repository of its own stay, like the shared ones when `backup.repository` changes, unless the shared
+ * ones have opened the new repository. */
 int rf_backup_keys_make_own(const char *root, const rf_profile *profile, rf_error **err)
 {
     rf_autofree char *shared = rf_format("%s" RF_BACKUP_KEYS, root), *own = rf_format("%s" RF_BACKUP_OWN_KEYS, root);
     if (rf_backup_keys_own(root, profile))
         return 0;
     rf_autojson json_t *keys = rf_backup_keys_read(shared, err);
-    if (!keys || write_keys(own, keys, false, err) < 0)
+    rf_autofree char *mark = rf_format("%s" SUPERSEDED, root);
+    const bool replace = rf_config_file_is(root, SUPERSEDED, profile->backup.repository);
+    if (replace)
+        json_object_del(keys, RF_BACKUP_RETIRED); /* its own may still be pending */
+    if (!keys || (replace && rf_backup_keep_password(own, rf_json_string(keys, "password") ?: "", err) < 0) ||
+        write_keys(own, keys, replace, err) < 0 || rf_remove_file(mark, err) < 0)
         return -1;
     return rf_config_file_set(root, REPOSITORY, profile->backup.repository, 0600, err);
 }
