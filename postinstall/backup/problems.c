@@ -163,7 +163,7 @@ static void add_passwords(json_t *problems, const rf_node_model *model)
             "a former admin's backup password still works; %srun 'richtfest state export', then 'richtfest backup "
             "login'",
             read_only ? "remove `backup.read_only`, " : "");
-    if (rf_backup_rotation_skipped(model))
+    if (rf_backup_password_revoked(model))
         add(problems, WARNS, "backup-key", "/unchanged",
             "a former admin may know this node's backup password; run 'richtfest admin revoke NAME' %s",
             read_only ? "on the node that writes to the repository, then 'richtfest backup login' here" : "again");

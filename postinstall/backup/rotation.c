@@ -4,20 +4,16 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/backup/job.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/offsite.h"
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/records.h"
 
+#include <glob.h>
 #include <string.h>
 
-/* By the id of a restic key, the places that hold it: rf_restic_identity and the "node" that has retired it there.
- * Release 0.2.0 stores `true` instead. */
-#define RETIRED "retired.json"
-
 enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536 };
-
-static const char *const key_sets[] = {RF_BACKUP_KEYS, RF_BACKUP_OWN_KEYS};
 
 static json_t *list_keys(const rf_restic *restic, rf_error **err)
 {
@@ -37,6 +33,8 @@ static int open_copy(const rf_node_model *model, const char *keys, rf_restic **r
     return model->profile->backup.copy.repository && !(*ret_copy = rf_offsite_create(model, keys, err)) ? -1 : 0;
 }
 
+/* By the id of a restic key, the places that hold it: rf_restic_identity and the "node" that has retired it there.
+ * Release 0.2.0 stores `true` instead. */
 static int save_retired(const char *path, const json_t *retired, rf_error **err)
 {
     rf_autofree char *text = rf_json_text(retired);
@@ -52,7 +50,7 @@ static void add_place(json_t *retired, const char *key, json_t *place)
 
 static int retire_current_key(const struct rf_backup *backup, const rf_restic *restic, rf_error **err)
 {
-    rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED);
+    rf_autofree char *path = rf_backup_keys_path(backup->model, RF_BACKUP_RETIRED);
     rf_autojson json_t *keys = list_keys(restic, err), *place = keys ? rf_restic_identity(restic, err) : NULL;
     rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, NULL) ?: json_object();
     if (!place)
@@ -79,6 +77,19 @@ static int add_password(const struct rf_backup *backup, const rf_restic *copy, r
     return rf_backup_credentials_store(keys, given, err);
 }
 
+/* An empty copy in place of a disconnected one would leave the old password in the real one. */
+static int check_copy_present(const struct rf_backup *backup, rf_error **err)
+{
+    const char *repository = backup->model->profile->backup.copy.repository;
+    rf_autojson json_t *record = rf_job_record(backup->model, (struct rf_job){RF_JOB_COPY, NULL});
+    const char *last = rf_json_string(json_object_get(record, "success"), "repository");
+    if (!repository || !last || strcmp(last, repository) != 0)
+        return 0;
+    rf_autorestic rf_restic *copy = rf_offsite_open(backup, err);
+    rf_autojson json_t *snapshots = copy ? rf_restic_snapshots(copy, false, err) : NULL;
+    return snapshots ? 0 : -1;
+}
+
 int rf_backup_rotate(struct rf_backup *backup, rf_error **err)
 {
     const rf_node_model *model = backup->model;
@@ -88,22 +99,24 @@ int rf_backup_rotate(struct rf_backup *backup, rf_error **err)
     rf_autofree char *keys = rf_backup_keys_path(model, "");
     rf_autorestic rf_restic *copy = NULL;
     if (rf_backup_writable(model, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
-        open_copy(model, keys, &copy, err) < 0 || retire_current_key(backup, backup->restic, err) < 0 ||
-        (copy && retire_current_key(backup, copy, err) < 0) || add_password(backup, copy, err) < 0)
+        check_copy_present(backup, err) < 0 || open_copy(model, keys, &copy, err) < 0 ||
+        retire_current_key(backup, backup->restic, err) < 0 || (copy && retire_current_key(backup, copy, err) < 0) ||
+        add_password(backup, copy, err) < 0)
         return -1;
     return rf_backup_uses_sftp(model) ? rf_backup_generate_ssh_key(backup->env->runner, model, next, err) : 0;
 }
 
 bool rf_backup_rotation_pending(const rf_node_model *model)
 {
-    rf_autofree char *path = rf_backup_keys_path(model, RETIRED);
+    rf_autofree char *path = rf_backup_keys_path(model, RF_BACKUP_RETIRED);
     return rf_backup_keys_writable(model) && rf_exists(path);
 }
 
 char *rf_backup_rotation_record(const rf_node_model *model)
 {
+    static const char *const key_sets[] = {RF_BACKUP_KEYS, RF_BACKUP_OWN_KEYS};
     for (size_t i = rf_backup_keys_writable(model) ? 0 : 1; i < RF_COUNT(key_sets); i++) {
-        rf_autofree char *path = rf_node_path(model, "%s/" RETIRED, key_sets[i]);
+        rf_autofree char *path = rf_node_path(model, "%s/" RF_BACKUP_RETIRED, key_sets[i]);
         if (rf_exists(path))
             return RF_STEAL(path);
     }
@@ -111,27 +124,38 @@ char *rf_backup_rotation_record(const rf_node_model *model)
 }
 
 /* Named after the password, so that it lapses however that is replaced. NULL without a password. */
-static char *skip_mark(const rf_node_model *model, const char *password_file)
+static char *revocation_mark(const rf_node_model *model, const char *password_file)
 {
     rf_autofree char *mark = rf_backup_password_mark(password_file);
-    return mark ? rf_node_path(model, RF_BACKUP_STATE "/unchanged-%s", mark) : NULL;
+    return mark ? rf_node_path(model, RF_BACKUP_STATE "/revoked-%s", mark) : NULL;
 }
 
-int rf_backup_skip_rotation(const rf_node_model *model, rf_error **err)
+static int mark_passwords_in(const rf_node_model *model, const char *keys, rf_error **err)
 {
-    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE);
-    for (size_t i = 0; i < RF_COUNT(key_sets); i++) {
-        rf_autofree char *password = rf_node_path(model, "%s/password", key_sets[i]),
-                         *mark = skip_mark(model, password);
+    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE),
+                     *pattern = rf_node_path(model, "%s/password*", keys);
+    RF_CLEANUP(globfree) glob_t found = {0};
+    glob(pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        rf_autofree char *mark = revocation_mark(model, found.gl_pathv[i]);
         if (mark && (rf_make_dirs(state, 0700, err) < 0 || rf_write_file(mark, "", 0, 0600, err) < 0))
             return -1;
     }
     return 0;
 }
 
-bool rf_backup_rotation_skipped(const rf_node_model *model)
+/* On a follower, the shared password may be the leader's replacement already. */
+int rf_backup_revoke_passwords(const rf_node_model *model, rf_error **err)
 {
-    rf_autofree char *password = rf_backup_keys_path(model, "password"), *mark = skip_mark(model, password);
+    if (mark_passwords_in(model, RF_BACKUP_OWN_KEYS, err) < 0)
+        return -1;
+    const bool follows = model->cluster && model->cluster->leader != model->cluster->self;
+    return follows ? 0 : mark_passwords_in(model, RF_BACKUP_KEYS, err);
+}
+
+bool rf_backup_password_revoked(const rf_node_model *model)
+{
+    rf_autofree char *password = rf_backup_keys_path(model, "password"), *mark = revocation_mark(model, password);
     return mark && rf_exists(mark);
 }
 
@@ -223,10 +247,13 @@ static int keep_unfinished(const rf_node_model *model, const char *path, json_t 
 
 int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err)
 {
-    if (!rf_backup_rotation_pending(backup->model))
-        return 0;
-    rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED),
+    rf_autofree char *path = rf_backup_keys_path(backup->model, RF_BACKUP_RETIRED),
                      *keys = rf_backup_keys_path(backup->model, "");
+    if (!rf_backup_rotation_pending(backup->model)) {
+        if (rf_exists(path))
+            fputs("richtfest: warning: the old password still works until you log in on the leader\n", stderr);
+        return 0;
+    }
     rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, err), *cleaned = json_array();
     rf_autorestic rf_restic *copy = NULL;
     if (!retired || remove_keys(backup, backup->restic, retired, cleaned, err) < 0 ||

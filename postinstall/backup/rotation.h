@@ -16,11 +16,11 @@ bool rf_backup_rotation_pending(const rf_node_model *model);
 /* The file that records a pending rotation, whatever repository the profile has now; or NULL. The caller frees it. */
 char *rf_backup_rotation_record(const rf_node_model *model);
 
-/* Records that a former admin knows the stored passwords, on a node that cannot replace them now. */
-int rf_backup_skip_rotation(const rf_node_model *model, rf_error **err);
+/* Records that a former admin knows the stored passwords, including those that are not in use. */
+int rf_backup_revoke_passwords(const rf_node_model *model, rf_error **err);
 
 /* Whether the password in use is one of those. */
-bool rf_backup_rotation_skipped(const rf_node_model *model);
+bool rf_backup_password_revoked(const rf_node_model *model);
 
 /* Switches to the next SSH key if there is one, and fails if the server refuses it. */
 int rf_backup_use_next_ssh_key(const rf_node_model *model, rf_error **err);

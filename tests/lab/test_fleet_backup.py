@@ -68,13 +68,20 @@ def test_the_alert_lasts_until_every_repository_has_lost_the_old_password(fleet)
 
     node = fleet.nodes[1]
     apply(fleet, "backup: {repository: /mnt/b, copy: {repository: /mnt/c}}\n")
-    node.run("sh", "-ec", f"richtfest backup run; cp {STATE}/ca/backup/password /run/old")
+    node.run("sh", "-ec", f"richtfest backup run; richtfest backup copy; cp {STATE}/ca/backup/password /run/old")
+    node.run("mv", "/mnt/c", "/mnt/away")
+    assert "no repository" in node.run("richtfest", "admin", "revoke", "--yes", "carla", check=False).stdout
+    node.run("mv", "/mnt/away", "/mnt/c")
     node.run("sh", "-ec", "richtfest admin revoke --yes carla; mv /mnt/c /mnt/away")
     assert "/mnt/c" in log_in() and alerts(fleet) == ["backup-key/old"]
     node.run("sh", "-ec", "rm -r /mnt/c; mv /mnt/away /mnt/c")
     log_in()
     assert not alerts(fleet)
     assert "wrong password" in node.run("restic", "-r/mnt/c", "-p/run/old", "snapshots", check=False).stdout
+    node.run("mount", "--bind", "/run/old", f"{STATE}/ca/backup/password")
+    reused = alerts(fleet)
+    node.run("umount", f"{STATE}/ca/backup/password")
+    assert reused == ["backup-key/unchanged"]
 
 
 def test_a_rotation_that_release_0_2_has_begun_is_finished(fleet):

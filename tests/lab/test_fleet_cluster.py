@@ -12,6 +12,7 @@ from richtfest_lab.nodes.fleet_site import OWN, PROFILE
 from test_fleet import YES, offline, opened
 
 pytestmark = pytest.mark.core
+REST = f"rest:http://{SERVER}:8001"
 CLUSTER = "cluster: {id: n5, nodes: [{id: n5, endpoint: 192.0.2.5}, {id: n6, endpoint: 192.0.2.6}]}\n"
 
 
@@ -114,13 +115,41 @@ def test_each_repository_of_a_cluster_gets_a_new_password(fleet, cluster):
     assert remove() == {"n5": "done", "n6": "unchanged"}
 
 
-def test_members_that_start_together_create_one_repository(fleet, cluster, tmp_path):
-    server = fleet.enter_context(subprocess.Popen(
-        [*fleet.station.inside, rest_server.program(), "--no-auth", f"--path={tmp_path}", f"--listen={SERVER}:8001"]))
-    fleet.callback(server.kill)
-    section = f"backup: {{repository: 'rest:http://{SERVER}:8001/r'}}\n"
+@pytest.fixture(scope="module")
+def served(formed, tmp_path_factory):
+    """The directory of a REST server that needs no login."""
+    folder = tmp_path_factory.mktemp("served")
+    argv = [rest_server.program(), "--no-auth", f"--path={folder}", f"--listen={SERVER}:8001"]
+    with subprocess.Popen([*formed.station.inside, *argv]) as server:
+        yield folder
+        server.kill()
+
+
+def back_up_to(fleet, repository):
     for number in (5, 6):
-        fleet.file(number).write_text(OWN.format(number) + CLUSTER + section)
+        fleet.file(number).write_text(f"{OWN.format(number)}{CLUSTER}backup: {{repository: '{repository}'}}\n")
     fleet.station.run("apply", *YES, "--wait=120")
-    assert fleet.station.results("backup", *YES) == {"n5": "done", "n6": "done"}
-    assert len(list(tmp_path.glob("r/keys/*"))) == 1
+    return fleet.station.rows("backup", *YES)
+
+
+def test_members_that_start_together_create_one_repository(fleet, served):
+    assert [row["result"] for row in back_up_to(fleet, f"{REST}/r").values()] == ["done", "done"]
+    assert len(list(served.glob("r/keys/*"))) == 1
+
+
+@pytest.mark.slow
+def test_a_shared_password_that_was_out_of_use_is_replaced_on_its_return(fleet, cluster, served):
+    def remove():
+        fleet.station.run("remove-admin", "bernd", *YES, "--wait=120", "--replace-secrets")
+
+    back_up_to(fleet, f"{REST}/r")
+    for node in cluster:
+        node.run("mount", "-t", "tmpfs", "-o", "size=50m", "none", "/srv")
+    back_up_to(fleet, "/srv/backup")
+    remove()
+    assert "may know" in " ".join(back_up_to(fleet, f"{REST}/new")["n5"]["warnings"])
+    revoked, = served.glob("new/keys/*")
+    remove()
+    for node in cluster:
+        node.run("sh", "-ec", "richtfest state export; richtfest backup login </dev/null")
+    assert not revoked.exists() and "may know" not in fleet.station.run("backup", *YES).stderr

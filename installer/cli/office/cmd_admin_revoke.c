@@ -41,6 +41,8 @@ static int admit(const rf_node_model *model, const char *name, bool confirmed, r
     }
     if (rf_private_there(model->root, err) < 0) /* a locked node would seem to have no backup password */
         return -1;
+    if (!rf_backup_keys_writable(model) && profile->backup.repository && rf_backup_keys_separate(model, err) < 0)
+        return -1;
     if (!rf_backup_keys_writable(model))
         return rf_fail(err, RF_BAD_MACHINE, "run this on the cluster's leader; see 'richtfest cluster status'");
     if (rf_sources_have(ssh, RF_SOURCE_VPN) && !rf_sources_have_address(ssh))
@@ -96,7 +98,7 @@ static json_t *manual_steps(const rf_node_model *model)
         {rf_node_vpn(model), "Set up every VPN device again ('richtfest vpn show'), and remove the admin's own peers."},
         {profile->backup.read_only, "The backup password is unchanged, because of `backup.read_only`. Run this command "
                                     "on the node that writes to the repository."},
-        {!profile->backup.repository && rf_backup_rotation_skipped(model),
+        {!profile->backup.repository && rf_backup_password_revoked(model),
          "The password of earlier backups is unchanged, because the profile has no `backup` section."},
         {profile->mail.user, "Change the mailbox's password, and run 'richtfest mail login'."},
         {profile->directories_count,
@@ -132,8 +134,8 @@ static int rotate(const char *name, const struct options *options, rf_error **er
     if (rf_backup_command_open(&command, err) < 0 || admit(command.node.model, name, options->yes, err) < 0)
         return -1;
     const rf_node_model *model = command.node.model;
-    const bool replaces = replaces_backup_password(model);
-    if ((replaces ? rf_backup_rotate(&command.backup, err) : rf_backup_skip_rotation(model, err)) < 0)
+    if (rf_backup_revoke_passwords(model, err) < 0 ||
+        (replaces_backup_password(model) && rf_backup_rotate(&command.backup, err) < 0))
         return rf_wrap(err, "cannot replace the backup password; VPN keys and guest passwords are unchanged");
     if (rf_rotation_record(model, err) < 0 || rf_vpn_revoke_generated(model, err) < 0)
         return -1;
