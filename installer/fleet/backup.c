@@ -76,6 +76,9 @@ static void review_one(void *data, size_t index)
         check_coverage(task);
     if (task->request.action)
         rf_fleet_ask(batch->fleet, task->node);
+    const char *damage = rf_fleet_row_alert(task->node->row, "backup-repository/damaged");
+    if (task->state == RF_TASK_DONE && damage)
+        rf_fleet_task_fail(task, "%s", damage);
 }
 
 static json_t *warnings_of(const json_t *row)

@@ -91,3 +91,8 @@ def test_a_rotation_that_release_0_2_has_begun_is_finished(fleet):
     record.write_text(json.dumps(dict.fromkeys(json.loads(record.read_text()), True)))
     node.run("richtfest", "backup", "login", input="")
     assert not alerts(fleet) and len(node.run("ls", "/mnt/b/keys").stdout.split()) == 1
+
+
+def test_a_backup_to_a_damaged_repository_fails(fleet):
+    fleet.nodes[1].run("sh", "-ec", "richtfest backup run; rm /mnt/b/data/*/*; ! richtfest backup check")
+    assert "missing or unreadable" in fleet.station.rows("backup", *YES, status=3)["n1"]["message"]
