@@ -124,39 +124,46 @@ char *rf_backup_rotation_record(const rf_node_model *model)
 }
 
 /* Named after the password, so that it lapses however that is replaced. NULL without a password. */
-static char *revocation_mark(const rf_node_model *model, const char *password_file)
+static char *revocation_mark(const rf_node_model *model, const char *scope, const char *password_file)
 {
     rf_autofree char *mark = rf_backup_password_mark(password_file);
-    return mark ? rf_node_path(model, RF_BACKUP_STATE "/revoked-%s", mark) : NULL;
+    return mark ? rf_node_path(model, RF_BACKUP_STATE "/revoked-%s-%s", scope, mark) : NULL;
 }
 
-static int mark_passwords_in(const rf_node_model *model, const char *keys, rf_error **err)
+static int mark_passwords_in(const rf_node_model *model, const char *keys, const char *scope, rf_error **err)
 {
     rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE),
                      *pattern = rf_node_path(model, "%s/password*", keys);
     RF_CLEANUP(globfree) glob_t found = {0};
     glob(pattern, 0, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        rf_autofree char *mark = revocation_mark(model, found.gl_pathv[i]);
+        rf_autofree char *mark = revocation_mark(model, scope, found.gl_pathv[i]);
         if (mark && (rf_make_dirs(state, 0700, err) < 0 || rf_write_file(mark, "", 0, 0600, err) < 0))
             return -1;
     }
     return 0;
 }
 
-/* On a follower, the shared password may be the leader's replacement already. */
+/* On a follower, the shared password may be the leader's replacement already, and its own may be a copy of that. */
 int rf_backup_revoke_passwords(const rf_node_model *model, rf_error **err)
 {
-    if (mark_passwords_in(model, RF_BACKUP_OWN_KEYS, err) < 0)
+    if (model->cluster && model->cluster->leader != model->cluster->self)
+        return mark_passwords_in(model, RF_BACKUP_OWN_KEYS, "own", err);
+    if (mark_passwords_in(model, RF_BACKUP_OWN_KEYS, "all", err) < 0)
         return -1;
-    const bool follows = model->cluster && model->cluster->leader != model->cluster->self;
-    return follows ? 0 : mark_passwords_in(model, RF_BACKUP_KEYS, err);
+    return mark_passwords_in(model, RF_BACKUP_KEYS, "all", err);
+}
+
+static bool is_marked(const rf_node_model *model, const char *scope)
+{
+    rf_autofree char *password = rf_backup_keys_path(model, "password"),
+                     *mark = revocation_mark(model, scope, password);
+    return mark && rf_exists(mark);
 }
 
 bool rf_backup_password_revoked(const rf_node_model *model)
 {
-    rf_autofree char *password = rf_backup_keys_path(model, "password"), *mark = revocation_mark(model, password);
-    return mark && rf_exists(mark);
+    return is_marked(model, "all") || (rf_backup_keys_own(model->root, model->profile) && is_marked(model, "own"));
 }
 
 static int install_next(const char *keys, const char *suffix, rf_error **err)

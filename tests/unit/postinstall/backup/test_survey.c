@@ -4,6 +4,7 @@
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/problems.h"
+#include "postinstall/backup/rotation.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/lineage.h"
@@ -136,6 +137,20 @@ static void lasting_weaknesses_become_warnings(void **state)
     assert_problems(&fixture, DAY, "backup-repository/read-only backup-key/old");
 }
 
+static void a_followers_revocation_spares_the_shared_password(void **state)
+{
+    (void)state;
+    OPEN(fixture);
+    struct rf_cluster_member members[2] = {0};
+    rf_node_model follower = *fixture.model;
+    follower.cluster = &(rf_cluster){.leader = &members[0], .self = &members[1]};
+    fixture_write(&fixture, RF_BACKUP_OWN_KEYS "/password", "secret", 0600);
+    assert_int_equal(rf_backup_revoke_passwords(&follower, NULL), 0);
+    assert_false(rf_backup_password_revoked(&follower));
+    assert_int_equal(rf_backup_keys_make_own(fixture.root, fixture.profile, NULL), 0);
+    assert_true(rf_backup_password_revoked(&follower));
+}
+
 static void the_identity_and_small_guests_go_first(void **state)
 {
     (void)state;
@@ -219,6 +234,7 @@ int main(void)
         cmocka_unit_test(the_repository_overrules_the_records),
         cmocka_unit_test(a_success_counts_only_for_its_repository_and_disk),
         cmocka_unit_test(lasting_weaknesses_become_warnings),
+        cmocka_unit_test(a_followers_revocation_spares_the_shared_password),
         cmocka_unit_test(the_identity_and_small_guests_go_first),
         cmocka_unit_test(a_guest_with_backups_is_created_only_after_a_confirmation),
         cmocka_unit_test(an_export_carries_the_lineage_only_to_the_same_guest),
