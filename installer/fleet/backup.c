@@ -76,9 +76,23 @@ static void review_one(void *data, size_t index)
         check_coverage(task);
     if (task->request.action)
         rf_fleet_ask(batch->fleet, task->node);
-    const char *damage = rf_fleet_row_alert(task->node->row, "backup-repository/damaged");
-    if (task->state == RF_TASK_DONE && damage)
-        rf_fleet_task_fail(task, "%s", damage);
+}
+
+static bool share_repository(const struct rf_fleet_node *a, const struct rf_fleet_node *b)
+{
+    return a == b || (rf_fleet_same_cluster(a, b) && !json_is_true(json_object_get(a->trusted, "own_repository")) &&
+                      !json_is_true(json_object_get(b->trusted, "own_repository")));
+}
+
+/* Only the member that has checked a shared repository knows of its damage. */
+static void check_damage(const struct rf_fleet *fleet, struct rf_fleet_task *task)
+{
+    for (size_t i = 0; task->state == RF_TASK_DONE && i < fleet->count; i++) {
+        const struct rf_fleet_node *node = &fleet->nodes[i];
+        const char *damage = rf_fleet_row_alert(node->row, "backup-repository/damaged");
+        if (damage && share_repository(node, task->node))
+            rf_fleet_task_fail(task, "%s reports: %s", node->id, damage);
+    }
 }
 
 static json_t *warnings_of(const json_t *row)
@@ -101,7 +115,8 @@ json_t *rf_fleet_backup_review(struct rf_fleet_batch *batch)
 {
     json_t *details = json_object();
     rf_fleet_parallel(batch->fleet, batch->fleet->count, review_one, batch);
-    for (const struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
+    for (struct rf_fleet_task *task = batch->tasks; task < batch->tasks + batch->fleet->count; task++) {
+        check_damage(batch->fleet, task);
         json_t *texts = task->request.action ? warnings_of(task->node->row) : json_array();
         for (size_t i = 0; i < json_array_size(texts); i++)
             fprintf(stderr, "richtfest: warning: %s: %s\n", task->node->id,

@@ -7,6 +7,6 @@
 /* Skips the nodes that make no backups, or fails them if their files say that they should. */
 void rf_fleet_backup_select(const struct rf_fleet_batch *batch);
 
-/* After the requests, fails each node that has left out a guest or knows its repository to be damaged. Prints the
+/* After the requests, fails each node that has left out a guest or whose repository has known damage. Prints the
  * nodes' backup alerts and drift, and returns them as {NODE: {"warnings": [TEXT]}}, which the caller owns. */
 json_t *rf_fleet_backup_review(struct rf_fleet_batch *batch);

@@ -258,7 +258,7 @@ int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err)
                      *keys = rf_backup_keys_path(backup->model, "");
     if (!rf_backup_rotation_pending(backup->model)) {
         if (rf_exists(path))
-            fputs("richtfest: warning: the old password still works until you log in on the leader\n", stderr);
+            fputs("richtfest: warning: the old password is removed only by a login on the leader\n", stderr);
         return 0;
     }
     rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, err), *cleaned = json_array();

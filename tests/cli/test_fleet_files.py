@@ -133,6 +133,18 @@ def test_a_backup_with_other_settings_than_the_files_warns(fleet):
     assert "backup.repository" in fleet.rows("backup", "--yes")["a"]["warnings"][0]
 
 
+def test_damage_that_one_member_knows_fails_all_that_share_the_repository(fleet):
+    cluster = {"id": "a", "nodes": [{"id": node, "endpoint": f"{node}.example"} for node in "abc"]}
+    damage = {"healthy": False, "problems": [{"key": "backup-repository/damaged", "message": "lost", "fails": True}]}
+    for node, more in (("a", damage), ("b", {}), ("c", {"trusted": {"own_repository": True}}), ("d", {})):
+        fleet.add(node, status={"digests": {"backup.repository": ""}}, **({"cluster": cluster} if node != "d" else {}))
+        fleet.answer(node, "backup")
+        status = fleet.home / f"{node}.example.status"
+        status.write_text(json.dumps({**json.loads(status.read_text()), **more}))
+    rows = fleet.rows("backup", "--yes", status=3)
+    assert [rows[node]["result"] for node in "abcd"] == ["failed", "failed", "done", "done"]
+
+
 def test_acknowledging_needs_a_selection(fleet):
     fleet.add("a")
     assert "--only" in fleet.run("audit", "--acknowledge", status=64).stderr
