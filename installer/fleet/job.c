@@ -215,23 +215,37 @@ static void keep_answer(const char *path, FILE *output)
         rf_write_file(path, text, size, 0600, NULL);
 }
 
+static void print_answer(FILE *output, int code)
+{
+    rewind(output);
+    relay(output, true);
+    printf("exit %d\n", code);
+}
+
+static bool repeat_answer(const char *path)
+{
+    rf_autofile FILE *output = fopen(path, "re");
+    if (!output)
+        return false;
+    puts("accepted");
+    print_answer(output, RF_OK);
+    return true;
+}
+
 int rf_fleet_job_read(const struct rf_fleet_request *request, rf_error **err)
 {
     rf_autofree char *path = rf_format(ANSWERS "/%s", request->id);
-    rf_autofile FILE *output = fopen(path, "re");
-    const bool kept = output != NULL;
-    if (!kept)
-        output = fdopen(memfd_create("answer", MFD_CLOEXEC), "r");
+    if (repeat_answer(path))
+        return 0;
+    rf_autofile FILE *output = fdopen(memfd_create("answer", MFD_CLOEXEC), "r");
     if (!output)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot buffer the answer");
     puts("accepted");
     fflush(stdout);
-    const int code = kept ? RF_OK : perform(request, output);
-    if (!kept && code == RF_OK)
+    const int code = perform(request, output);
+    if (code == RF_OK)
         keep_answer(path, output);
-    rewind(output);
-    relay(output, true);
-    printf("exit %d\n", code);
+    print_answer(output, code);
     return 0;
 }
 
