@@ -154,6 +154,7 @@ cockpit.locale({
         "The heartbeat is not delivered": "Der Heartbeat wird nicht zugestellt",
         "The latest changes have not reached: $0": "Die letzten Änderungen fehlen noch auf: $0",
         "The password is shown only now.": "Das Passwort wird nur jetzt angezeigt.",
+        "The removal of admin $0 is unfinished": "Admin $0 ist noch nicht vollständig entfernt",
         "Time left": "Restzeit",
         "Trial": "Testkopie",
         "Unavailable": "Nicht verfügbar",

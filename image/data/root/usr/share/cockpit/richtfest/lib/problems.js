@@ -50,6 +50,7 @@ function heading({ check = "", key, subject = "" }) {
         "update/reboot": ["updates", _("Reboot required")],
         "update/": ["updates", key === "update/turn" ? _("In maintenance") : _("Updates pending")],
         "apply": ["profile", _("The profile could not be applied")],
+        "admin/*": ["access", _("The removal of admin $0 is unfinished", subject)],
         "audit/": ["access", _("The audit log or its copy is incomplete")],
         "alerts/*": ["profile", _("Alerts to $0 are not delivered", subject)],
         "heartbeat": ["profile", _("The heartbeat is not delivered")],
