@@ -80,8 +80,8 @@ static void review_one(void *data, size_t index)
 
 static bool share_repository(const struct rf_fleet_node *a, const struct rf_fleet_node *b)
 {
-    return a == b || (rf_fleet_same_cluster(a, b) && !json_is_true(json_object_get(a->trusted, "own_repository")) &&
-                      !json_is_true(json_object_get(b->trusted, "own_repository")));
+    return a == b ||
+           (rf_fleet_same_cluster(a, b) && !rf_fleet_has_own_repository(a) && !rf_fleet_has_own_repository(b));
 }
 
 /* Only the member that has checked a shared repository knows of its damage. */

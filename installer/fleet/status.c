@@ -315,3 +315,8 @@ const char *rf_fleet_row_alert(const json_t *row, const char *key)
             return rf_json_string(json_array_get(problems, i), "message");
     return NULL;
 }
+
+bool rf_fleet_has_own_repository(const struct rf_fleet_node *node)
+{
+    return json_is_true(json_object_get(node->trusted, "own_repository"));
+}

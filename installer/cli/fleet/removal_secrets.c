@@ -5,23 +5,18 @@
 #include "installer/cli/fleet/removal.h"
 #include "installer/fleet/status.h"
 
-static bool has_own_repository(const struct rf_fleet_node *node)
-{
-    return json_is_true(json_object_get(node->trusted, "own_repository"));
-}
-
 /* Whether `admin revoke` on `member` replaces all secrets of `node`. */
 static bool covers(const struct rf_fleet_node *member, const struct rf_fleet_node *node)
 {
-    if (member == node || has_own_repository(node))
+    if (member == node || rf_fleet_has_own_repository(node))
         return member == node;
-    return !has_own_repository(member) ||
+    return !rf_fleet_has_own_repository(member) ||
            (follows_leader(node) && !json_is_true(json_object_get(node->row, "backs_up")));
 }
 
 static bool revokes_itself(const struct rf_fleet_node *node)
 {
-    return !follows_leader(node) || has_own_repository(node);
+    return !follows_leader(node) || rf_fleet_has_own_repository(node);
 }
 
 /* A cluster has one set of secrets, and a password for each backup repository. */
@@ -105,7 +100,7 @@ static void ask_revoked(void *data, size_t index)
 /* A member can change its own repository's password only after the leader has changed the shared one. */
 static bool goes_last(const struct rf_fleet_node *node)
 {
-    return follows_leader(node) && has_own_repository(node);
+    return follows_leader(node) && rf_fleet_has_own_repository(node);
 }
 
 static int replace_secrets(struct removal *self, bool last, rf_error **err)
