@@ -9,6 +9,8 @@
 #include "postinstall/backup/offsite.h"
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/records.h"
+#include "postinstall/cluster/bundle.h"
+#include "postinstall/cluster/sections.h"
 
 #include <glob.h>
 #include <string.h>
@@ -161,9 +163,18 @@ static bool is_marked(const rf_node_model *model, const char *scope)
     return mark && rf_exists(mark);
 }
 
+/* Such a member uses the shared keys until it separates them. */
+static bool differs_from_cluster(const rf_node_model *model)
+{
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(model->root, NULL);
+    rf_autofree char *shared = bundle ? rf_sections_repository(bundle) : NULL;
+    return shared && strcmp(shared, model->profile->backup.repository ?: shared) != 0;
+}
+
 bool rf_backup_password_revoked(const rf_node_model *model)
 {
-    return is_marked(model, "all") || (rf_backup_keys_own(model->root, model->profile) && is_marked(model, "own"));
+    return is_marked(model, "all") || (is_marked(model, "own") && (rf_backup_keys_own(model->root, model->profile) ||
+                                                                   differs_from_cluster(model)));
 }
 
 static int install_next(const char *keys, const char *suffix, rf_error **err)
