@@ -34,6 +34,12 @@ ISO      := $(BUILD)/richtfest.iso
 # The ISOs of `make test` and `make run` lack recipes, so they must not replace the one that users install from.
 TEST_ISO := $(BUILD)/test.iso
 RUN_ISO  := $(BUILD)/run.iso
+# The make variables of the sanitizer build, which serves the unit tests and `make lint`. Optimizing it would take
+# longer than running the tests. Only newer releases of clang check function pointer types in C, so none does here.
+# With position-independent programs, clang 14's runtime crashes on kernels that randomize 32 address bits.
+SANITIZE  := -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=all
+SANITIZED := BUILD=$(BUILD)/asan CC=clang CFLAGS="-O0 -gline-tables-only $(SANITIZE)" HARDEN= \
+  LDFLAGS="-fuse-ld=lld -no-pie"
 
 help:
 	@sed -n 's/^## //p' Makefile
@@ -44,8 +50,14 @@ run: deps
 	recipes=$$($(PYTHON) -m demo.run recipes) && $(MAKE) iso ISO=$(RUN_ISO) RECIPE=$$recipes
 	$(PYTHON) -m demo.run start
 
-## make stop      ends that server
+## make tour      the whole sample customer in containers, for hosts without nested KVM
+tour: deps
+	$(MAKE) $(PARALLEL) $(PROGRAM)
+	$(PYTHON) -m demo.tour start
+
+## make stop      ends that server and the tour
 stop:
+	$(PYTHON) -m demo.tour stop
 	$(PYTHON) -m demo.run stop
 
 ## make run-cluster   installs two nodes in QEMU, joins them and moves a running guest between them
@@ -61,10 +73,10 @@ check:
 	@$(MAKE) $(PARALLEL) $(PROGRAM) unit-build
 	$(PYTHON) tests/all.py check
 
-## make test      make check, the network tests, and one ISO booted through to a healthy guest
+## make test      make check, the network and core lab tests, and one machine from blank disks to a running guest
 # The ISO build often waits for downloads, so the unit tests compile meanwhile.
 test: deps
-	@tests/deps.sh tests/network/packages.txt
+	@tests/deps.sh tests/unit/packages.txt tests/network/packages.txt
 	$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(MAKE) $(filter -j%,$(PARALLEL)) test-iso unit-build
 	$(MAKE) test-images
@@ -75,6 +87,11 @@ test-iso:
 
 test-images:
 	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory,file-server,password-portal,tryton REFRESH=0
+
+## make machine   one machine from blank disks to a healthy Debian guest (about 40 minutes without KVM)
+machine: deps
+	$(MAKE) test-iso
+	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py machine
 
 ## make failover  a power cut in a cluster with DRBD and Pacemaker, in user-mode Linux
 failover: test-iso
@@ -116,7 +133,7 @@ lab: deps
 	-$(MAKE) release-iso
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
 	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
-	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/lab
+	$(PYTHON) -m pytest -q -rs -p no:cacheprovider --resume tests/lab
 
 ## make release-iso   the ISOs of earlier releases, from git history; the upgrade tests need them (RELEASE=COMMIT: only one)
 release-iso:
@@ -154,7 +171,7 @@ deps:
 
 ## make lint      formatting, static analysis and the source layout rules
 lint:
-	@tests/deps.sh packages.txt tests/lint/packages.txt
+	@tests/deps.sh packages.txt tests/unit/packages.txt tests/lint/packages.txt
 	$(MAKE) lint-now
 
 lint-now:
@@ -162,7 +179,7 @@ lint-now:
 	$(PYTHON) tests/lint/rooms.py
 	cppcheck --quiet --error-exitcode=1 --inline-suppr --std=c11 -I. -DRF_VERSION='"0"' --enable=warning,performance,portability \
 	  --suppress=missingIncludeSystem --suppressions-list=tests/lint/cppcheck.txt -j$(shell nproc) $(ROOMS)
-	$(MAKE) $(PARALLEL) CC=clang BUILD=$(BUILD)/clang CFLAGS=-O0 HARDEN= docs-check
+	$(MAKE) $(PARALLEL) $(SANITIZED) docs-check
 
 ## make lint-new  quick: ruff, shellcheck, mypy and the C linters on the files not in tests/lint/exempt.txt
 lint-new:
@@ -172,12 +189,8 @@ lint-new:
 format:
 	clang-format -i $(FORMATTED)
 
-## make asan      the unit tests under AddressSanitizer and UBSan
-# Optimizing the instrumented code takes longer than running the tests.
-SANITIZERS := -fsanitize=address,undefined
-asan asan-build:
-	$(MAKE) $(PARALLEL) BUILD=$(BUILD)/asan CFLAGS="-O0 -g1 $(SANITIZERS) -fno-sanitize-recover" HARDEN= \
-	  LDFLAGS=$(SANITIZERS) $(@:asan%=unit%)
+## make asan      the same as make unit, which runs under AddressSanitizer and UBSan
+asan: unit
 
 ## make docs      the generated reference pages
 docs docs-check: export RICHTFEST_RECIPES := postinstall/recipes
@@ -265,14 +278,16 @@ $(PROGRAM): $(MAIN) $(LIBRARY)
 # One test program per tests/unit/<folder>/test_<file>.c, named after the file that it tests.
 UNIT_SOURCES := $(if $(wildcard tests/unit),$(sort $(shell find tests/unit -name 'test_*.c')))
 UNIT_TESTS   := $(UNIT_SOURCES:%.c=$(BUILD)/%)
-# Linking dominates the build of these programs, and gold is several times faster than the default linker.
-UNIT_LINKER  := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 
 $(UNIT_TESTS): %: %.o $(LIBRARY)
 	@echo "  LD $@"
-	@$(CC) $(ALL_CFLAGS) $^ $(LIBS) -lcmocka $(UNIT_LINKER) $(LDFLAGS) -o $@
+	@$(CC) $(ALL_CFLAGS) $^ $(LIBS) -lcmocka $(LDFLAGS) -o $@
 
-unit-build: $(UNIT_TESTS)
+unit-build:
+	@tests/deps.sh tests/unit/packages.txt
+	@$(MAKE) $(PARALLEL) $(SANITIZED) unit-programs
+
+unit-programs: $(UNIT_TESTS)
 
 ## make fuzz      libFuzzer on each parser for five minutes of CPU time (TARGET=NAME, FUZZ_SECONDS=N or RUNS=N)
 -include tests/fuzz/fuzz.mk
@@ -281,7 +296,7 @@ clean:
 	rm -rf $(BUILD)
 
 .PHONY: FORCE deb install-program install-workstation install-node-manual install-help
-.PHONY: failover pools rehearsal run-cluster check test-iso test-images asan-build lab-slow release-iso
+.PHONY: machine failover pools rehearsal run-cluster tour check test-iso test-images unit-programs lab-slow release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

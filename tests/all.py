@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the tests of `make test` and prints one total.
+"""Runs the tests of `make test`, and prints each job's time and one total.
 
-    tests/all.py [PART...]      unit, cli, compat, boot, network, lab, smoke, or check for the first three; default: all
-    tests/all.py failover       is no part of that default: fencing needs an idle host
-    tests/all.py pools          neither is this: user-mode Linux needs a core of its own
-    tests/all.py slow           nor these: the core lab tests that exceed the time budget
+    tests/all.py [NAME...]      parts, or single jobs such as lab-fleet
+
+The default is unit, cli, compat, boot, network, lab, rehearsal and smoke; `check` means the first three. These parts
+run only when they are named:
+
+    failover, pools             user-mode Linux, which needs a core of its own
+    machine                     a whole machine with a nested Debian guest
+    slow                        the core lab tests that exceed the time budget; slow-restore runs one file's
 
 Unit tests (cmocka) report in TAP; the others use pytest. A unit test that is not built counts as failed. A lab test
 that lacks QEMU, firmware or the ISO is skipped with its reason.
@@ -15,6 +19,8 @@ import io
 import os
 import pathlib
 import re
+import selectors
+import signal
 import subprocess
 import sys
 import tempfile
@@ -24,35 +30,62 @@ import xml.etree.ElementTree
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
 BUILD = pathlib.Path(os.environ.get("BUILD", TOP / "build"))
+SANITIZED = BUILD / "asan"
 PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's pytest
 LOOP_USERS = ("raid/disk/", "raid/inventory/", "installer/engine/", "installer/cli/", "installer/run/")
-# RF_UNIT_QUICK=1 skips these, which take most of the unit tests' time.
-SLOW_UNITS = ("builder/test_build", "engine/test_kill_points", "system/test_private", "disk/test_step_clear",
-              "disk/test_wipe")
+UNIT_SECONDS = 900
 
 
 class Counts:
-    """Passed, failed and skipped, with the names of what failed and why something was skipped."""
+    """Passed, failed and skipped, with the names of what failed and why something was skipped; and the time taken."""
 
     def __init__(self):
         self.passed, self.failed, self.skipped = 0, [], []
+        self.wall, self.cpu = 0.0, 0.0
 
     def add(self, other):
         self.passed += other.passed
         self.failed += other.failed
         self.skipped += other.skipped
+        self.cpu += other.cpu
+
+
+def scratch_file():
+    return tempfile.TemporaryFile("a+", errors="replace")
+
+
+def contents(file):
+    file.seek(0)
+    return file.read()
+
+
+def execute(argv, out, counts, timeout=None, env=None, errors=subprocess.STDOUT):
+    """Runs a command, and returns its exit status, or None if it was killed at the timeout.
+
+    Adds its CPU time to `counts`. That includes every descendant that was waited for, but no detached daemon.
+    """
+    with subprocess.Popen(argv, cwd=TOP, env=env, stdout=out, stderr=errors) as process:
+        with open(os.pidfd_open(process.pid), "rb") as handle, selectors.PollSelector() as selector:
+            selector.register(handle, selectors.EVENT_READ)
+            ended = selector.select(timeout)
+        if not ended:
+            os.kill(process.pid, signal.SIGKILL)
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+    counts.cpu += usage.ru_utime + usage.ru_stime
+    return process.returncode if ended else None
 
 
 def unit_program(program, out):
     """One cmocka program: counts its TAP lines; one that dies without a plan line is a failure."""
     counts = Counts()
-    env = dict(os.environ, CMOCKA_MESSAGE_OUTPUT="TAP")
-    try:
-        run = subprocess.run([program], cwd=TOP, env=env, capture_output=True, text=True, errors="replace", timeout=900)
-    except subprocess.TimeoutExpired:
-        counts.failed.append(f"{program.name}: did not end within 900 s")
-        return counts
-    for line in run.stdout.splitlines():
+    # addr2line gives a sanitizer's report its line numbers if llvm-symbolizer is not installed.
+    env = {"ASAN_OPTIONS": "allow_addr2line=1", **os.environ, "CMOCKA_MESSAGE_OUTPUT": "TAP"}
+    with scratch_file() as stdout, scratch_file() as stderr:
+        status = execute([program], stdout, counts, UNIT_SECONDS, env, stderr)
+        tap = contents(stdout)
+        text = tap + contents(stderr)
+    for line in tap.splitlines():
         match = re.match(r"\s*(not )?ok \d+ (?:- )?(.*)", line)
         if not match:
             continue
@@ -62,11 +95,13 @@ def unit_program(program, out):
             counts.failed.append(f"{program.name}: {match.group(2)}")
         else:
             counts.passed += 1
-    if run.returncode != 0 and not counts.failed:
-        counts.failed.append(f"{program.name}: ended with {run.returncode}")
+    if status is None:
+        counts.failed.append(f"{program.name}: did not end within {UNIT_SECONDS} s")
+    elif status != 0 and not counts.failed:
+        counts.failed.append(f"{program.name}: ended with {status}")
     if counts.failed:
-        print(run.stdout, run.stderr, file=out)
-    for line in (run.stdout + run.stderr).splitlines():
+        print(text, file=out)
+    for line in text.splitlines():
         if "skipped:" in line:
             print("  ", line.strip(), file=out)
     return counts
@@ -74,16 +109,14 @@ def unit_program(program, out):
 
 def unit_source(source):
     """Runs the source's program; returns its counts and what to print. One that is missing or outdated fails."""
-    program = BUILD / source.relative_to(TOP).with_suffix("")
+    program = SANITIZED / source.relative_to(TOP).with_suffix("")
     counts, out, started = Counts(), io.StringIO(), time.monotonic()
-    if os.environ.get("RF_UNIT_QUICK") == "1" and str(program).endswith(SLOW_UNITS):
-        counts.skipped.append(f"{program.name}: RF_UNIT_QUICK=1")
-    elif program.exists() and program.stat().st_mtime >= source.stat().st_mtime:
+    if program.exists() and program.stat().st_mtime >= source.stat().st_mtime:
         counts = unit_program(program, out)
     else:
         counts.failed.append(f"{program.name}: not built (make unit-build)")
     print(f"  {program.parent.name}/{program.name}: {counts.passed} passed, {len(counts.failed)} failed "
-          f"({time.monotonic() - started:.1f} s)", file=out)
+          f"({time.monotonic() - started:.1f} s, {counts.cpu:.1f} s CPU)", file=out)
     return counts, out.getvalue()
 
 
@@ -113,10 +146,10 @@ def pytest_part(name, out, *options):
     counts = Counts()
     report = BUILD / f"test-{name}.xml"
     report.unlink(missing_ok=True)
-    run = subprocess.run([PYTHON, "-m", "pytest", "-q", "-rs", "-p", "no:cacheprovider", f"--junitxml={report}", *options],
-                         cwd=TOP, stdout=out, stderr=subprocess.STDOUT)
+    status = execute([PYTHON, "-m", "pytest", "-q", "-rs", "-p", "no:cacheprovider", "--durations=10",
+                      "--durations-min=10", f"--junitxml={report}", *options], out, counts)
     if not report.exists():
-        counts.failed.append(f"{name}: pytest ended with {run.returncode}")
+        counts.failed.append(f"{name}: pytest ended with {status}")
         return counts
     for case in xml.etree.ElementTree.parse(report).iter("testcase"):
         test = f"{name}: {case.get('name')}"
@@ -127,8 +160,8 @@ def pytest_part(name, out, *options):
             counts.skipped.append(f"{test}: {case.find('skipped').get('message')}")
         else:
             counts.passed += 1
-    if run.returncode != 0 and not counts.failed:  # interrupted, or nothing was collected
-        counts.failed.append(f"{name}: pytest ended with {run.returncode}")
+    if status != 0 and not counts.failed:  # interrupted, or nothing was collected
+        counts.failed.append(f"{name}: pytest ended with {status}")
     return counts
 
 
@@ -143,39 +176,62 @@ def network_jobs():
     return [pytest_job(f"network-{path.stem.removeprefix('test_')}", path) for path in files]
 
 
+def cli_jobs():
+    """Two jobs that take every second file each."""
+    files = sorted(path for path in (TOP / "tests/cli").rglob("test_*.py") if path != TOP / BOOT_CHOICE)
+    return [pytest_job(f"cli-{half + 1}", *files[half::2]) for half in range(2)]
+
+
 def lab_files(*names):
     return [f"tests/lab/test_{name}.py" for name in names]
 
 
+def lab_job(name):
+    return pytest_job(f"lab-{name}", *QUICK, *LAB_GROUPS[name])
+
+
+def slow_jobs():
+    """One job per file that has tests marked `slow`, so that .ci/run can choose among them."""
+    files = [path for path in sorted((TOP / "tests/lab").glob("test_*.py"))
+             if re.search(r"^(\s*@|pytestmark\b.*)pytest\.mark\.slow\b", path.read_text(), re.MULTILINE)]
+    return [pytest_job(f"slow-{path.stem.removeprefix('test_')}", "-m", "slow", path) for path in files]
+
+
 QUICK = ("-m", "core and not slow")
-SMOKE = "tests/lab/test_smoke.py"
-# These take long, so they are jobs of their own. Otherwise the last lab tests would leave a core idle.
-GUEST_OPERATIONS = lab_files("operations", "pools", "release_state", "replication", "restore", "shared_pools")
-ACCOUNTS = lab_files("existing_domain", "identity", "office")
-DRIVES = lab_files("drives", "shares")
-SEPARATE = [SMOKE, *GUEST_OPERATIONS, *ACCOUNTS, *DRIVES]
+SMOKE, REHEARSAL = lab_files("smoke", "rehearsal")
+# These take long, so they are jobs of their own; the job `lab-other` has all remaining files. Files that use the
+# fixtures `url_iso` or `house` must share one job, because those have fixed paths.
+LAB_GROUPS = {
+    "operations": lab_files("operations", "pools", "release_state", "replication", "restore", "shared_pools"),
+    "accounts": lab_files("existing_domain", "identity", "office"),
+    "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
+    "drives": lab_files("drives", "shares"),
+}
+SEPARATE = [SMOKE, REHEARSAL, *(path for files in LAB_GROUPS.values() for path in files)]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
-CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}"),
-         pytest_job("compat", "tests/compat")]
-# Each queue is (jobs at a time, jobs), and all queues run at once. The longest jobs start first. The network tests
-# mostly wait for packets that must not arrive.
+CHECK = [("unit", unit), *cli_jobs(), pytest_job("compat", "tests/compat")]
+ON_REQUEST = {"failover", "pools", "machine", "slow"}
+# Each queue is (jobs at a time, jobs), and all queues run at once. Three jobs keep two cores busy, because each also
+# waits; more would make timeouts fire. The longest jobs start first, and the short ones fill the end. The unit tests
+# run four programs at once, so they come after the emulated machine. The network tests mostly wait for packets that
+# must not arrive.
 QUEUES = [
-    (3, [pytest_job("smoke", SMOKE),
-         pytest_job("lab", *QUICK, *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
-         *CHECK,
-         pytest_job("lab-operations", *QUICK, *GUEST_OPERATIONS),
-         pytest_job("lab-accounts", *QUICK, *ACCOUNTS),
-         pytest_job("lab-drives", *QUICK, *DRIVES)]),
+    (3, [pytest_job("smoke", "-m", "core", SMOKE),
+         pytest_job("rehearsal", *QUICK, REHEARSAL),
+         pytest_job("lab-other", *QUICK, *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
+         *map(lab_job, LAB_GROUPS),
+         *CHECK]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
+    (2, slow_jobs()),
     (1, [pytest_job("failover", "tests/lab/test_failover.py"),
          pytest_job("pools", "tests/lab/test_pool_kinds.py::test_a_guest_runs_on_a_server_and_on_volumes"),
-         pytest_job("slow", "-m", "slow", "tests/lab")]),
+         pytest_job("machine", "-m", "long", SMOKE)]),
 ]
 PRINTING = threading.Lock()
 
 
 def counted(name, work, out):
-    """Does a part's work; its headline, what it prints and its sum go to `out`."""
+    """Does a job's work; its headline, what it prints and its sum go to `out`."""
     started = time.monotonic()
     print(f"== {name}", file=out, flush=True)
     try:
@@ -183,51 +239,71 @@ def counted(name, work, out):
     except Exception as why:  # it must not be missing from the sum
         counts = Counts()
         counts.failed.append(f"{name}: {why!r}")
+    counts.wall = time.monotonic() - started
     print(f"== {name}: {counts.passed} passed, {len(counts.failed)} failed, {len(counts.skipped)} skipped "
-          f"({time.monotonic() - started:.0f} s)", file=out, flush=True)
+          f"({counts.wall:.0f} s, {counts.cpu:.0f} s CPU)", file=out, flush=True)
     return counts
 
 
 def run_job(name, work):
     """Prints the job's output in one piece when it has ended."""
-    with tempfile.TemporaryFile("w+", errors="replace") as out:
+    with scratch_file() as out:
         counts = counted(name, work, out)
-        out.seek(0)
         with PRINTING:
-            print(out.read(), end="", flush=True)
+            print(contents(out), end="", flush=True)
     return counts
 
 
-def part_of(job):
-    return job[0].partition("-")[0]
+def part_of(name):
+    return name.partition("-")[0]
 
 
-def run_parts(parts):
-    """Returns the total of these parts."""
-    total, pools, futures = Counts(), [], []
+def run_jobs(names):
+    """Runs the jobs that these names select, and returns {job: its counts}."""
+    pools, futures = [], {}
     for width, jobs in QUEUES:
         pools.append(concurrent.futures.ThreadPoolExecutor(width))
-        futures += [pools[-1].submit(run_job, *job) for job in jobs if part_of(job) in parts]
+        futures |= {name: pools[-1].submit(run_job, name, work) for name, work in jobs if names & {name, part_of(name)}}
     try:
-        for future in futures:
-            total.add(future.result())
+        return {name: future.result() for name, future in futures.items()}
     finally:  # after Ctrl-C, start no more jobs
         for pool in pools:
             pool.shutdown(wait=False, cancel_futures=True)
-    return total
 
 
-def main(names):
-    known = {part_of(job) for _, jobs in QUEUES for job in jobs}
-    parts = set(names or known - {"failover", "pools", "slow"})
-    if "check" in parts:
-        parts = parts - {"check"} | set(map(part_of, CHECK))
-    if parts - known:
-        sys.exit(f"unknown part {', '.join(sorted(parts - known))}; choose from: check, {', '.join(sorted(known))}")
-    print(f"running: {', '.join(sorted(parts))}", flush=True)
-    total = run_parts(parts)
+def host_cpu():
+    """The CPU seconds that all processes of this host have used since boot."""
+    user, nice, system, _idle, _iowait, irq, softirq = map(int, pathlib.Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
+
+
+def print_times(results, wall, host):
+    """The host's row also covers what the jobs' rows miss: detached daemons, killed containers and other programs."""
+    rows = sorted(((name, one.wall, one.cpu) for name, one in results.items()), key=lambda row: -row[1])
+    rows += [("all jobs", wall, sum(one.cpu for one in results.values())), ("whole host", wall, host)]
+    width = max(len(row[0]) for row in rows)
+    print(f"{'job':{width}}  wall (s)  CPU (s)")
+    for name, elapsed, cpu in rows:
+        print(f"{name:{width}}  {elapsed:8.0f}  {cpu:7.0f}")
+
+
+def main(arguments):
+    jobs = {name for _, queue in QUEUES for name, _ in queue}
+    parts = set(map(part_of, jobs))
+    names = set(arguments or parts - ON_REQUEST)
+    if "check" in names:
+        names = names - {"check"} | {part_of(name) for name, _ in CHECK}
+    if unknown := names - parts - jobs:
+        sys.exit(f"unknown part or job {', '.join(sorted(unknown))}; choose from: check, "
+                 f"{', '.join(sorted(parts | jobs))}")
+    print(f"running: {', '.join(sorted(names))}", flush=True)
+    started, host = time.monotonic(), host_cpu()
+    results, total = run_jobs(names), Counts()
+    for counts in results.values():
+        total.add(counts)
     for text in total.skipped:
         print("skipped:", text)
+    print_times(results, time.monotonic() - started, host_cpu() - host)
     for text in total.failed:
         print("failed:", text)
     print(f"{total.passed} passed, {len(total.failed)} failed, {len(total.skipped)} skipped")

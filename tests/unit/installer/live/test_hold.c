@@ -6,9 +6,16 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 enum { SIZE = 1 << 20 };
+
+/* Replaces AddressSanitizer's mlock(2), which does nothing. */
+int mlock(const void *start, size_t length)
+{
+    return (int)syscall(SYS_mlock, start, length);
+}
 
 static size_t resident(void *where)
 {
@@ -32,12 +39,7 @@ static void a_mapped_file_is_read(void **state)
     posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     rf_hold_program();
     rf_hold_program();
-#ifdef __SANITIZE_ADDRESS__
-    const bool may = false; /* its mlock(2) does nothing */
-#else
-    const bool may = geteuid() == 0; /* others may lock 8 MiB only (RLIMIT_MEMLOCK) */
-#endif
-    if (may)
+    if (geteuid() == 0) /* others may lock 8 MiB only (RLIMIT_MEMLOCK) */
         assert_int_equal(resident(where), SIZE);
     munmap(where, SIZE);
     rf_remove_tree(directory, NULL);
