@@ -72,14 +72,13 @@ def check_file_restore(node, checksum):
     assert node.sudo("sha256sum /var/tmp/mark").stdout.split()[0] == checksum
 
 
-@pytest.mark.parametrize("guests", [drill.GUESTS, DOMAIN], ids=["debian", "domain"])
-def test_the_iso_brings_the_customer_back(lab, built_iso, program, key, kinit, shipped_profile, repository, guests):
+def test_the_iso_brings_the_customer_back(lab, built_iso, program, key, kinit, shipped_profile, repository):
     backup = f"backup: {{repository: '{repository}', prune: elsewhere, test: never}}\n"
 
     def profile_for(site):
         text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
         profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY)
-        return f"{text.text.rstrip()}\n{guests}"
+        return f"{text.text.rstrip()}\n{DOMAIN}"
 
     with Server(free_port(), reports=Reports(lab.path("old.jsonl"))) as old:
         old.pages[kept.PAGE] = profile_for(old)
@@ -100,8 +99,7 @@ def test_the_iso_brings_the_customer_back(lab, built_iso, program, key, kinit, s
         assert not new.reports.find(f"seed/{drill.GUEST}", "done")
         assert node.sudo(IDENTITY).stdout == identity
         assert drill.in_guest(node, f"sha256sum {drill.MARK}").split()[0] == checksum
-        if guests == DOMAIN:
-            check_directory(node, lab, old.reports, REALM)
+        check_directory(node, lab, old.reports, REALM)
         small.wait_healthy(node)
 
         check_file_restore(node, checksum)

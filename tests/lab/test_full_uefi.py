@@ -191,8 +191,7 @@ def check_again(node, lab, reports):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("rebooted", [False, True], ids=["first boot", "and a second"])
-def test_from_bare_disks_to_a_healthy_directory(lab, url_iso, site, key, kinit, shipped_profile, rebooted):
+def test_from_bare_disks_to_a_healthy_directory(lab, url_iso, site, key, kinit, shipped_profile):
     node, realm = install(lab, url_iso, site, key, shipped_profile)
     reports, console = site.reports, node.machine.console
     check_status(node)
@@ -202,6 +201,5 @@ def test_from_bare_disks_to_a_healthy_directory(lab, url_iso, site, key, kinit, 
     check_other_ports(node)
     passwords = check_directory(node, lab, reports, realm)
     check_secrets(node, reports, console, passwords)
-    if rebooted:
-        check_again(node, lab, reports)
-        check_status(node)
+    check_again(node, lab, reports)
+    check_status(node)
