@@ -126,6 +126,7 @@ def test_names_that_are_taken_or_reserved_are_refused(node):
     assert "already handed over" in node.run("user", "retire", retired, "--to=cora", status=64)
 
 
+@pytest.mark.core
 def test_a_primary_group_is_listed_and_left(domain, node):
     node.hire("prima")
     for words in (("user", "set", "prima", "--groups=office"), ("group", "remove", "first", "prima"),
@@ -137,6 +138,7 @@ def test_a_primary_group_is_listed_and_left(domain, node):
         assert "prima" not in domain.dc.run("samba-tool", "group", "listmembers", "first").stdout
 
 
+@pytest.mark.core
 def test_a_disabled_user_whom_another_tool_enables_is_reported(domain, node):
     node.hire("erik")
     node.run("user", "disable", "erik")
@@ -148,6 +150,7 @@ def test_a_disabled_user_whom_another_tool_enables_is_reported(domain, node):
     assert "cannot take over" in node.run("user", "retire", "erik", "--to=copier", status=64)
 
 
+@pytest.mark.core
 def test_a_reused_name_does_not_stand_for_its_retired_holder(domain, node, files):
     node.hire("tilde")
     node.hire("tom")
@@ -236,6 +239,7 @@ def test_a_restored_controller_returns_no_groups_to_a_rehired_user(domain, node)
     assert not node.catch_up() and node.users()["rena"]["groups"] == ["office"]
 
 
+@pytest.mark.core
 def test_a_rename_with_another_tool_counts_from_the_next_login(domain, node, files, crm):
     password = node.hire("emma")
     assert smb(domain, "emma", password, "Home", "put /etc/hosts emma/mark-emma") is not None
@@ -396,13 +400,10 @@ def test_the_crm_takes_a_password_as_it_is_typed(domain, node, crm):
 
 
 @pytest.mark.core
-def test_an_address_that_is_anothers_login_gets_a_warning(node):
+def test_an_address_that_is_anothers_login_or_address_gets_a_warning(node):
     node.hire("yara", "--mail=yves@ad.test.example")
     assert "yara also has the address" in node.run("user", "add", "yves")
     assert "yara also has the address yara@" in node.run("user", "set", "yves", "--mail=yara@ad.test.example")
-
-
-def test_a_shared_email_address_gets_a_warning(node):
     assert "note" not in node.json("user", "add", "desk1", "--mail=desk@test.example")
     assert "desk1" in node.json("user", "add", "desk2", "--mail=Desk@test.example")["note"]
     assert "desk2" in node.json("user", "set", "desk1", "--mail=desk@test.example")["note"]
