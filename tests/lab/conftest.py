@@ -13,7 +13,7 @@ import time
 
 import pytest
 
-from richtfest_lab import host
+from richtfest_lab import host, resume
 from richtfest_lab.benches import uml
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.faults.powered import QEMU, UML
@@ -30,10 +30,15 @@ from richtfest_lab.suite import IMAGES, ISO, KEPT, LOGS, PROGRAM, ROOT, Lab
 from richtfest_lab.vm.machine import free_port
 from richtfest_lab.vm.tpm import Tpm
 
-pytest.register_assert_rewrite("identity_walk", "rehearsal_office", "rehearsal_person", "rehearsal_pool",
+pytest.register_assert_rewrite("identity_walk", "rehearsal_emulated", "rehearsal_fleet",
+                               "rehearsal_office", "rehearsal_person", "rehearsal_pool",
                                "rehearsal_swarm", "rehearsal_trial")
 
 KEEP_DISKS = "RF_KEEP_DISKS"  # set: disks of failed tests are kept too
+
+
+def pytest_addoption(parser):
+    resume.add_option(parser)
 
 
 def pytest_configure(config):
@@ -44,6 +49,17 @@ def pytest_configure(config):
     config.lab_boots = []
     config.lab_tables = {}
     signal.signal(signal.SIGTERM, end_orderly)
+    resume.configure(config)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    """Rejects lab tests without a mark. It runs before -m, which would deselect them unnoticed."""
+    unmarked = [item.nodeid for item in items if item.path.is_relative_to(os.path.dirname(__file__))
+                and not any(map(item.get_closest_marker, ("core", "long")))]
+    if unmarked:
+        raise pytest.UsageError("these lab tests have no mark; add @pytest.mark.core to run them in `make test`, or "
+                                "@pytest.mark.long to run them only in `make lab`:\n  " + "\n  ".join(unmarked))
 
 
 def end_orderly(_number, _frame):
@@ -196,6 +212,12 @@ def say(config, text):
     with capture.global_and_fixture_disabled():
         terminal.ensure_newline()
         terminal.write_line(text, flush=True)
+
+
+@pytest.fixture
+def announce(request):
+    """Prints a line at once, also for a test that passes or is killed."""
+    return functools.partial(say, request.config)
 
 
 @pytest.fixture
