@@ -145,7 +145,7 @@ static char *certificates(const char *directory, const char *address, char **ret
 /* Takes its time for a record of TLS: a byte now and then. */
 static void drip(int client)
 {
-    for (int i = 0; i < 40 && send(client, "\x16\x03\x03\x40\x00" + (i < 5 ? i : 4), 1, MSG_NOSIGNAL) == 1; i++)
+    for (int i = 0; i < 40 && send(client, &"\x16\x03\x03\x40\x00"[i < 5 ? i : 4], 1, MSG_NOSIGNAL) == 1; i++)
         usleep(250 * 1000);
 }
 

@@ -22,7 +22,7 @@ static void write_md(const char *path, uint32_t version, uint32_t level, uint32_
     uint8_t block[512] = {0xfc, 0x4e, 0x2b, 0xa9};
     put32(block + 4, version);
     for (size_t i = 0; i < 16; i++)
-        sscanf("169bfa67cdb7530185932f7ec93a84c8" + 2 * i, "%2hhx", &block[16 + i]);
+        sscanf(&"169bfa67cdb7530185932f7ec93a84c8"[2 * i], "%2hhx", &block[16 + i]);
     put32(block + 72, level);
     put32(block + 76, layout);
     put32(block + 92, raid_disks);
