@@ -1,10 +1,13 @@
 #!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes the place of qemu-system-x86_64 in user-mode Linux, and runs the real one with a cache before its monitor.
+"""Takes the place of qemu-system-x86_64, and runs the real one with a cache before its monitor.
 
 At each start libvirt asks for some 450 CPU properties, and QEMU reads those requests byte by byte. That takes minutes
-where a system call is as slow as here. All guests of a bench have the same CPU, so earlier answers are replayed.
-Everything else passes unchanged."""
+in user-mode Linux, and a second in a container. All guests of a bench have the same CPU, so earlier answers are
+replayed. Everything else passes unchanged.
+
+Do not use it in tests of CPU models, or in tests that restart libvirtd while a guest runs: the monitor accepts only one
+connection."""
 
 from __future__ import annotations
 

@@ -7,6 +7,7 @@ import random
 import stat
 import subprocess
 
+from richtfest_lab.benches import quick_qemu
 from richtfest_lab.benches.container import Container
 from richtfest_lab.guests import counter
 from richtfest_lab.network import rest_server, restic_key
@@ -62,6 +63,14 @@ def mount_bulk(node: Container) -> None:
     finally:
         subprocess.run(["losetup", "--detach", loop], check=True)  # takes effect once it is unmounted
         image.unlink()
+
+
+def cache_cpu_properties(node: Container) -> None:
+    """Makes guests start faster, within the limits that quick_qemu.py names. Call it before the node starts."""
+    qemu = quick_qemu.QEMU.removesuffix(".real")
+    node.install(quick_qemu.__file__, qemu)
+    node.options.append(f"--bind-ro={node.lower}{qemu}:{quick_qemu.QEMU}")
+    node.at_boot("cpu-cache", f"install -D -m 666 /dev/null {quick_qemu.CACHE}\n")  # QEMU's user writes it
 
 
 class PooledSite(Site):

@@ -12,7 +12,7 @@ import yaml
 
 from richtfest_lab.benches.container import QEMU_CONF
 from richtfest_lab.nodes.container_node import STATE
-from richtfest_lab.nodes.pooled_site import BULK_MOUNT, PooledSite, richtfest
+from richtfest_lab.nodes.pooled_site import BULK_MOUNT, PooledSite, cache_cpu_properties, richtfest
 
 CLUSTER = ", {id: n3, endpoint: 192.0.2.3}], pools: [{name: bulk, kind: nfs, server: 192.0.2.100, path: /export}]}\n"
 PROGRAMS = {"/usr/sbin/mount.nfs": 'exec mount --bind /export "$2"', "/usr/local/bin/modprobe": ""}
@@ -50,6 +50,7 @@ class SharedSite(PooledSite):
 
     def add(self, number, program, profile):
         node = super().add(number, program, profile.replace("replicate: {to: n2, every: 1h}", "pool: bulk"))
+        cache_cpu_properties(node)
         node.options.append(f"--bind={self.export}:/export")
         node.stored("/etc/libvirt/qemu.conf").write_text(f'{QEMU_CONF}shared_filesystems = ["{BULK_MOUNT}"]\n')
         node.stored(BULK_MOUNT).mkdir()  # libvirt resolves that path when it starts

@@ -10,7 +10,7 @@ import subprocess
 
 from richtfest_lab.benches.container import ip
 from richtfest_lab.nodes.container_node import STATE
-from richtfest_lab.nodes.pooled_site import BULK_MOUNT, PooledSite, add_xfs, richtfest
+from richtfest_lab.nodes.pooled_site import BULK_MOUNT, PooledSite, add_xfs, cache_cpu_properties, richtfest
 
 POOLS = "pools: [{name: bulk, kind: xfs, disks: {match: {serial: BULK*}}, level: raid1}]"
 
@@ -26,6 +26,7 @@ class ChangingSite(PooledSite):
     def add(self, number, program, profile):
         """With the pool `bulk`, whose file system is mounted already."""
         node = super().add(number, program, profile.replace("level: raid1}", f"level: raid1, {self.pools}}}", 1))
+        cache_cpu_properties(node)
         place = add_xfs(node, BULK_MOUNT)
         (place / "images").mkdir()
         node.options.append(f"--bind={place}:{BULK_MOUNT}")
