@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No operation on a guest loses its newest data: known cases, then the model test, on three container nodes."""
+"""No operation on a guest loses its newest data: known cases and the model's fixed walks, on three containers."""
 
 import json
 import os
@@ -13,7 +13,7 @@ import pytest
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest, state
-from richtfest_lab.operations import walk
+from richtfest_lab.operations import fixed_walks, walk
 from richtfest_lab.operations.cases import (
     assert_copy_is_kept,
     backup_and_newer_copy,
@@ -34,8 +34,6 @@ from richtfest_lab.operations.commands import COMMANDS, Command
 from richtfest_lab.operations.data import COPY, DISKS, which
 from richtfest_lab.operations.model import Background
 
-SEEDS = [int(seed) for seed in os.environ.get("RF_MODEL_SEEDS", "").split()] or range(1, 21)
-SHRINK_SECONDS = int(os.environ.get("RF_MODEL_SHRINK", 300))
 REPLACE = "--replace-its-disk"
 
 
@@ -207,8 +205,9 @@ def test_a_guest_that_runs_on_a_deleted_file_is_saved_before_it_stops(model):
 
 
 @pytest.mark.core
-def test_a_short_walk(model_cluster):
-    walk.walk(model_cluster, 0, 25, SHRINK_SECONDS)
+@pytest.mark.parametrize("name", fixed_walks.REPLICATED)
+def test_a_fixed_walk(model_cluster, name):
+    walk.follow(model_cluster, fixed_walks.REPLICATED[name])
 
 
 @pytest.mark.core
@@ -512,12 +511,6 @@ def test_a_restore_outlives_its_ssh_session(model):
 def test_a_second_failover_does_not_revive_the_backup_of_the_first_former_host(model_cluster):
     """Only in the first of these failovers does the former host write a backup."""
     walk.replay(model_cluster, "backup:1 failover:7 replicate:1 failover:2 restore:1 restore:1".split())
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("seed", SEEDS)
-def test_a_long_walk(model_cluster, seed):
-    walk.walk(model_cluster, seed, 100, SHRINK_SECONDS)
 
 
 @pytest.mark.long

@@ -10,7 +10,6 @@ import subprocess
 import time
 
 import pytest
-from test_operations import SEEDS, SHRINK_SECONDS
 
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import until
@@ -192,7 +191,7 @@ def test_all_guest_operations(site):
 def test_the_model(site):
     site.populate()
     site.create_repository()
-    walk.walk(SingleNodeModel(site), SEEDS[0], 25, SHRINK_SECONDS)
+    walk.walk(SingleNodeModel(site), walk.given_seeds(1)[0], 25, walk.SHRINK_SECONDS)
 
 
 @pytest.mark.parametrize("kind", ["lvm-thin"])

@@ -5,7 +5,6 @@ import json
 
 import pytest
 import test_pools
-from test_operations import SEEDS
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
@@ -85,7 +84,7 @@ def test_a_pool_with_a_kept_disk_is_forgotten_only_with_consent(pooled):
     node.run("rm", kept)
 
 
-@pytest.mark.parametrize("seed", SEEDS[:3])
+@pytest.mark.parametrize("seed", walk.given_seeds(1, 2, 3))
 def test_a_walk(model_cluster, seed, monkeypatch):
     def reset_into_the_pool(reset=model_cluster.reset):
         reset()

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Seeded random operations on a guest in a shared pool, with many failovers."""
-
-import os
+"""The model's fixed walks and known cases for a guest in a shared pool."""
 
 import json
 
@@ -9,7 +7,7 @@ import pytest
 
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.nodes.shared_site import SharedSite
-from richtfest_lab.operations import cases, walk
+from richtfest_lab.operations import cases, fixed_walks, walk
 from richtfest_lab.operations.shared_model import SharedModel
 from richtfest_lab.suite import LOGS
 
@@ -22,10 +20,9 @@ def model(program):
         yield SharedModel(box.site)
 
 
-@pytest.mark.parametrize("seed", map(int, os.environ.get("RF_MODEL_SEEDS", "1 2 3").split()))
-def test_a_walk(model, seed, monkeypatch):
-    monkeypatch.setattr(walk, "WEIGHTS", walk.WEIGHTS | {"failover": 25, "lose_host": 4})
-    walk.walk(model, seed, 40, 0)
+@pytest.mark.parametrize("name", fixed_walks.SHARED)
+def test_a_fixed_walk(model, name):
+    walk.follow(model, fixed_walks.SHARED[name])
 
 
 def test_a_failover_without_a_disk_names_the_remedy(model):

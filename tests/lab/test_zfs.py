@@ -8,7 +8,6 @@ import shutil
 
 import pytest
 import test_pool_kinds as operations
-from test_operations import SEEDS
 
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
@@ -69,4 +68,4 @@ def test_guest_operations(site):
 def test_the_model(site):
     site.create_repository()
     site.node.sh("systemctl stop 'richtfest-*.timer'; systemctl start richtfest-apply.service")
-    walk.walk(SingleNodeModel(site), SEEDS[0], 25, 0)
+    walk.walk(SingleNodeModel(site), walk.given_seeds(1)[0], 25, 0)

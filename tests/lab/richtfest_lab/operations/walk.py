@@ -4,6 +4,7 @@
 A step is "NAME:SEED". Its choices depend only on that seed, so they stay the same when other steps are left out.
 """
 
+import os
 import random
 import subprocess
 import time
@@ -16,6 +17,11 @@ WEIGHTS = {"write": 44, "replicate": 10, "backup": 10, "snapshot": 8, "rollback"
            "crash": 4, "abandon": 1, "timers": 3, "overlap": 20, "kill": 12, "failover": 3, "lose_host": 0.7,
            "pool_move": 8}
 FAILURES = (AssertionError, LabError, subprocess.TimeoutExpired)
+SHRINK_SECONDS = int(os.environ.get("RF_MODEL_SHRINK", 300))
+
+
+def given_seeds(*defaults):
+    return [int(seed) for seed in os.environ.get("RF_MODEL_SEEDS", "").split() or defaults]
 
 
 def take(model, step):
@@ -32,6 +38,18 @@ def replay(model, steps):
     model.reset()
     for step in steps:
         take(model, step)
+
+
+def follow(model, steps):
+    """Takes the steps of a fixed walk. Each must apply, or the walk would cover less than it lists."""
+    model.reset()
+    for count, step in enumerate(steps, 1):
+        began = time.monotonic()
+        try:
+            assert take(model, step), f"{step} does not apply"
+        except FAILURES as failure:
+            raise AssertionError(f"step {count} fails: RF_MODEL_STEPS='{' '.join(steps[:count])}'") from failure
+        print(f"{step} ({time.monotonic() - began:.1f} s)", flush=True)
 
 
 def shortest(steps, fails, seconds):
@@ -60,12 +78,12 @@ def fails_again(model, steps):
     return False
 
 
-def walk(model, seed, count, shrink_seconds):
+def walk(model, seed, count, shrink_seconds, weights=WEIGHTS):
     """Takes `count` steps that apply."""
     generator, steps = random.Random(seed), []
     model.reset()
     while len(steps) < count:
-        steps.append(f"{generator.choices(list(WEIGHTS), list(WEIGHTS.values()))[0]}:{generator.randrange(10**6)}")
+        steps.append(f"{generator.choices(list(weights), list(weights.values()))[0]}:{generator.randrange(10**6)}")
         began = time.monotonic()
         try:
             if take(model, steps[-1]):
