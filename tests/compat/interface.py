@@ -82,7 +82,7 @@ def flags(program):
         commands = [row["name"] for row in json.loads(listed.stdout)]
     found = {}
     for command in sorted({*commands, *HIDDEN_COMMANDS} - {"help"}):
-        rows = re.findall(r"(?m)^  (--[a-z0-9-]+)( [A-Z]| [a-z]+\|)?", run(program, "help", *command.split()).stdout)
+        rows = re.findall(r"(?m)^  (--[a-z0-9-]+)( [A-Z]| [a-z]+[|,])?", run(program, "help", *command.split()).stdout)
         found[command] = [name + ("=" if value else "") for name, value in rows]
     return found
 

@@ -9,6 +9,9 @@
     replica     a standby with a guest's replica                     tests/lab/test_release_state.py
     restores    an interrupted restore, and the installer's mark     tests/lab/test_release_state.py
     records     user records, a fleet request and the audit log      tests/lab/test_release_state.py
+    rollback    an interrupted rollback, with a disk in a pool       tests/lab/test_release_state.py
+    shared      a cluster's shared pool, with its owner record       tests/lab/test_release_state.py
+    users       the list of changes to users and groups              tests/lab/test_release_users.py
 
 The archives hold keys that were made for this recording and protect nothing.
 """
@@ -28,6 +31,7 @@ HERE = Path(__file__).resolve().parent
 STATE, POOL = "/var/lib/richtfest", "/var/lib/libvirt/images"
 BACKUPS, CLUSTER = "test-only-backups.tar.gz", "test-only-cluster.tar.gz"
 REPLICA, RESTORES, RECORDS = (f"test-only-{part}.tar.gz" for part in ("replica", "restores", "records"))
+ROLLBACK, SHARED, USERS = (f"test-only-{part}.tar.gz" for part in ("rollback", "shared", "users"))
 MIB = 1 << 20
 # `box` is stored in format 1, and `erp` in format 2.
 GUESTS = """backup: {repository: /srv/backup}
@@ -41,6 +45,8 @@ DISKS = ("box", "erp", "erp.disk2")
 FIRMWARE = "cd /var/lib/libvirt; sha256sum qemu/nvram/box* swtpm/*/*/*.permall"
 CLUSTER_GUESTS = ("{name: web, recipe: debian}", "{name: box, recipe: debian, node: n2}")
 BOX_DISKS = ("box", "box.disk2")
+BOX_IMAGES = tuple(f"{POOL}/{name}.qcow2" for name in BOX_DISKS)
+SPLIT_IMAGES = (BOX_IMAGES[0], "/var/lib/libvirt/pools/bulk/images/box.disk2.qcow2")
 BOX = """guests:
   - {name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, data_disks: [{size: 1 GiB}],
      settings: {health: running, firmware: bios}%s}
@@ -58,6 +64,11 @@ directories:
 COPYING_SSH = """#!/bin/sh
 case "$*" in *"fleet serve"*) tee "$(mktemp "$HOME/request.XXXXXX")" | /usr/bin/ssh "$@"; exit; esac
 exec /usr/bin/ssh "$@"
+"""
+# libvirt reverts one disk after the other. This qemu-img stops it before the second.
+STALLING_QEMU_IMG = """#!/bin/sh
+case "$*" in *snapshot*-a*disk2*) touch /run/stalled; exec sleep infinity;; esac
+exec /usr/bin/qemu-img.real "$@"
 """
 
 
@@ -141,12 +152,12 @@ def import_box(node: Any) -> None:
     node.run("richtfest", "apply", "--node")
 
 
-def advance_box(node: Any) -> None:
+def advance_box(node: Any, images: tuple[str, ...] = BOX_IMAGES) -> None:
     """Stops the guest and turns its disks into generation 2."""
     node.virsh("destroy", "box")
-    for name in BOX_DISKS:
+    for name, image in zip(BOX_DISKS, images, strict=True):
         node.path("/root/start").write_bytes(disk_content(name, 2)[:1024])
-        node.run("qemu-io", "-c", "write -s /root/start 0 1024", f"{POOL}/{name}.qcow2")
+        node.run("qemu-io", "-c", "write -s /root/start 0 1024", image)
 
 
 def record_replica(program: str, scratch: Path, archive: Path) -> None:
@@ -240,13 +251,92 @@ def record_records(program: str, scratch: Path, archive: Path) -> None:
     pack(archive, scratch, "node", "request", "before.yaml", "audit.json")
 
 
+def record_rollback(program: str, scratch: Path, archive: Path) -> None:
+    """The power fails during a rollback to the snapshot `first`. The boot disk is back at generation 1, and the data
+    disk, which is in the pool `bulk`, still has generation 2."""
+    from richtfest_lab.benches.container import wait_for
+    from richtfest_lab.nodes.pooled_site import BULK_MOUNT, XFS_POOL, mount_bulk
+    from richtfest_lab.nodes.release_site import StandaloneSite
+
+    with StandaloneSite() as site:
+        site.open(str(scratch))
+        profile = site.profile(1).replace("level: raid1}", f"level: raid1, pools: [{json.dumps(XFS_POOL)}]}}")
+        node = site.add(1, program, profile + BOX % "")
+        node.start()
+        mount_bulk(node)
+        import_box(node)
+        node.virsh("destroy", "box")
+        node.run("richtfest", "guest", "move", "box", "--pool", "bulk", "--disk", "2")
+        node.run("richtfest", "guest", "snapshot", "box", "first")
+        node.virsh("start", "box")
+        advance_box(node, SPLIT_IMAGES)
+        node.run("mv", "/usr/bin/qemu-img", "/usr/bin/qemu-img.real")
+        node.run("install", "/dev/stdin", "/usr/bin/qemu-img", input=STALLING_QEMU_IMG)
+        node.run("systemd-run", "richtfest", "guest", "rollback", "box", "first")
+        wait_for(node.path("/run/stalled").exists, "the rollback of the second disk")
+        subprocess.run(["cp", "-a", node.path(BULK_MOUNT), scratch / "bulk"], check=True)
+        node.power_off()
+        keep(node, scratch / "node", STATE, POOL, "/etc/libvirt/qemu", "/var/lib/libvirt/qemu/snapshot")
+    pack(archive, scratch, "node", "bulk")
+
+
+def record_shared(program: str, scratch: Path, archive: Path) -> None:
+    """Three members and the export of their pool `bulk`. n1 owns `box`, whose disks there have generation 2."""
+    from richtfest_lab.nodes.pooled_site import BULK
+    from richtfest_lab.nodes.shared_site import SharedSite
+
+    with SharedSite() as site:
+        site.open(str(scratch))
+        site.program, site.export = program, scratch / "export"
+        site.export.mkdir()
+        n1 = site.add(1, program, site.profile(1) + BOX % ", pool: bulk")
+        n1.start()
+        n1.run("richtfest", "apply", "--node")
+        for number in (2, 3):
+            site.join(number, n1)
+        import_box(n1)
+        advance_box(n1, tuple(f"{BULK}/{name}.qcow2" for name in BOX_DISKS))
+        n1.run("richtfest", "guest", "start", "box")
+        site.sync()
+        for node in site.members:
+            node.power_off()
+            keep(node, scratch / f"member{node.name[1:]}", STATE)
+    pack(archive, scratch, "export", "member1", "member2", "member3")
+
+
+def record_users(program: str, scratch: Path, archive: Path) -> None:
+    """The node's state after a change of every kind in a new domain, and the users and groups that it then listed."""
+    from richtfest_lab.guests.domain import Domain
+    from richtfest_lab.guests.managed import Manager
+
+    with Domain(str(scratch / "domain")) as domain:
+        manager = Manager(domain.found(), program)
+        for name in ("anna", "bernd", "clara", "dora"):
+            manager.hire(name, "--mail", f"{name}@test.example")
+        for line in ("user add scanner --service", "group add sales anna bernd", "group add interns",
+                     "group remove interns", "group remove sales bernd",
+                     "user set anna --surname Neumann --expires 2099-03-31", "user rename anna aneumann",
+                     "user reset bernd", "user disable clara", "user rename clara cweber",
+                     "user retire dora --to bernd"):
+            manager.run(*line.split())
+        manager.hire("dora")
+        listed = {kind: manager.json(kind, "list")[f"{kind}s"] for kind in ("user", "group")}
+        (scratch / "listed.json").write_text(json.dumps(listed))
+        keep(manager.node, scratch / "node", STATE)
+    pack(archive, scratch, "node", "listed.json")
+
+
 RECORDERS = {"backups": record_backups, "cluster": record_cluster, "replica": record_replica,
-             "restores": record_restores, "records": record_records}
+             "restores": record_restores, "records": record_records, "rollback": record_rollback,
+             "shared": record_shared, "users": record_users}
 
 
 def main(release: str, program: str, parts: list[str]) -> None:
     os.environ["RF_PROGRAM"] = program
     sys.path += [str(HERE.parent / "lab"), str(HERE.parent / "network")]
+    from richtfest_lab.benches import container
+
+    container.LAST_RELEASE = Path(program).parents[1]  # the containers get that tree's units, hooks and recipes
     for part in parts:
         with tempfile.TemporaryDirectory() as scratch:
             RECORDERS[part](program, Path(scratch), HERE / "releases" / release / f"test-only-{part}.tar.gz")
