@@ -4,6 +4,7 @@
 import functools
 import json
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -20,6 +21,8 @@ PROGRAM = Path(os.environ.get("RF_PROGRAM", BUILD / "richtfest")).absolute()
 RECORDED = {path.name: json.loads((path / "interface.json").read_text())
             for path in sorted(interface.RELEASES.iterdir())}
 USAGE = 64
+# The changelog's number for each release. The program of f22f91fa reports 0.2.0.
+VERSIONS = {"f919ad0": "0.1.0", "cb1405d8": "0.1.0", "da8cf7a7": "0.2.0", "f22f91fa": "0.3.0"}
 
 
 def each(part):
@@ -71,6 +74,16 @@ def test_shipped_recipe_keeps_its_settings(release, name):
 @pytest.mark.parametrize("release", RECORDED)
 def test_every_case_is_recorded(release, observed):
     assert observed(release).keys() == RECORDED[release]["cases"].keys(), "record again: see docs/testing.md"
+
+
+def test_version_is_higher_than_that_of_every_release():
+    """Nodes order ISOs by version, and admit a cluster member only if it has the same one."""
+    def numbers(version):
+        return [int(part) for part in version.split(".")]
+
+    assert VERSIONS.keys() == RECORDED.keys(), "add the release to VERSIONS"
+    assert set(VERSIONS.values()) <= set(re.findall(r"(?m)^## ([\d.]+)", (TOP / "CHANGELOG.md").read_text()))
+    assert numbers((TOP / "VERSION").read_text()) > max(map(numbers, VERSIONS.values())), "raise VERSION"
 
 
 def test_comparison_allows_additions_and_finds_removals():
