@@ -16,6 +16,7 @@ import uuid
 
 from richtfest_lab import host
 from richtfest_lab.errors import LabError, LabMissing
+from richtfest_lab.native.mounts import power_cut
 
 PATIENCE = 300
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LC_ALL": "C.UTF-8"}
@@ -89,6 +90,14 @@ def own_cgroup():
     if not found or not os.access(f"{top}/cgroup.procs", os.W_OK):
         raise LabMissing("containers need a writable cgroup2 hierarchy")
     return pathlib.Path(top, found[1])
+
+
+def remove_cgroup(cgroup):
+    """Once its processes have ended."""
+    if cgroup.exists():
+        wait_for(lambda: "populated 0" in (cgroup / "cgroup.events").read_text(), f"the end of {cgroup.name}")
+    for path, _, _ in os.walk(cgroup, topdown=False):
+        os.rmdir(path)
 
 
 def source_tree(program):
@@ -192,7 +201,7 @@ class Container:
         return pathlib.Path(f"/proc/{self.pid}/root{path}")
 
     def start(self):
-        self._remove_cgroup()
+        remove_cgroup(self.cgroup)
         self.cgroup.mkdir()
         with open(self.folder / "log", "ab") as log:
             self.starter = subprocess.Popen(
@@ -241,19 +250,14 @@ class Container:
     def power_off(self):
         """Kills every process at once. Unlike a real power cut, it loses no cached write."""
         if self.starter and self.starter.poll() is None:
-            os.kill(self.pid or self.starter.pid, signal.SIGKILL)
+            with power_cut(self.cgroup):
+                os.kill(self.pid or self.starter.pid, signal.SIGKILL)
             self.starter.wait()
         self.pid = None
 
-    def _remove_cgroup(self):
-        if self.cgroup.exists():
-            wait_for(lambda: "populated 0" in (self.cgroup / "cgroup.events").read_text(), f"the end of {self.name}")
-        for path, _, _ in os.walk(self.cgroup, topdown=False):
-            os.rmdir(path)
-
     def close(self):
         self.power_off()
-        self._remove_cgroup()
+        remove_cgroup(self.cgroup)
         ip("netns", "delete", self.network)
 
     def spawn(self, *words, **variables):
@@ -274,14 +278,15 @@ class Container:
     def virsh(self, *words, **options):
         return self.run("virsh", "--quiet", *words, **options).stdout.strip()
 
-    def in_guest(self, guest, *argv, check=True):
+    def in_guest(self, guest, *argv, check=True, input=None):
         """Runs a program through the guest's agent. Standard error is part of the result's `stdout`."""
         def agent(command, **arguments):
             request = json.dumps({"execute": command, "arguments": arguments})
             return json.loads(self.virsh("qemu-agent-command", "--timeout", "120", guest, request))["return"]
 
-        pid = agent("guest-exec", path=argv[0], arg=argv[1:], **{"capture-output": True})["pid"]
-        done = wait_for(lambda: (now := agent("guest-exec-status", pid=pid))["exited"] and now, argv[0], pause=0.5)
+        given = {"input-data": base64.b64encode(input.encode()).decode()} if input else {}
+        pid = agent("guest-exec", path=argv[0], arg=argv[1:], **{"capture-output": True}, **given)["pid"]
+        done = wait_for(lambda: (now := agent("guest-exec-status", pid=pid))["exited"] and now, argv[0], pause=0.2)
         output = "".join(base64.b64decode(done.get(name, "")).decode() for name in ("out-data", "err-data"))
         if check and done.get("exitcode") != 0:
             raise LabError(f"{guest}: {' '.join(argv)}: exit {done.get('exitcode')}\n{output}")

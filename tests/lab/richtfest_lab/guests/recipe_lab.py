@@ -2,6 +2,7 @@
 """Recipes without a node: guests of a profile, each started from its recipe's image with its seed, on a network of their own. What the
 node does between them is done here: the directory comes first and enrols its members, then they start; probes say when each is healthy."""
 
+import fcntl
 import json
 import os
 import re
@@ -92,8 +93,10 @@ def build_images(program, folder, recipes, cache, source, copies=None):
     """The images of these recipes, from a folder of recipes; a second when the cache has them."""
     command = [program, "image", "build", "--guests-only", folder, "--recipe", ",".join(sorted(recipes)), "--cache", cache]
     command += ["--recipes", source, "--no-refresh"]  # a refresh deletes the cached root of running containers
-    command += (copies or Copies()).options()
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    with open(f"{os.path.normpath(cache)}.lock", "w", encoding="ascii") as lock:  # a second build would fail, not wait
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        command += (copies or Copies()).options()
+        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode:
         raise LabError(f"the images can't be built:\n{done.stdout}")
 
