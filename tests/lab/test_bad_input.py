@@ -161,7 +161,6 @@ def test_a_medium_with_a_sector_that_cannot_be_read(lab, url_iso, site, key, shi
 
 
 @pytest.mark.core
-@pytest.mark.slow
 def test_foreign_data_is_refused(lab, url_iso, site, key, shipped_profile):
     """A file system on one disk, a partition table on the other: both are named, neither is
     touched."""
