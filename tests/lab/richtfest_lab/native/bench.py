@@ -15,6 +15,12 @@ from richtfest_lab.nodes.container_node import POOL
 
 HERE, QEMU, NATIVE = pathlib.Path(__file__).parent, "/usr/bin/qemu-system-x86_64", "/etc/bench/native"
 DEVICES = ("/dev/fuse", "/dev/loop-control")
+# The node has no internet. Without a name server that says so, each lookup in a guest would wait for 20 seconds.
+NAME_SERVER = {
+    "/etc/systemd/system/bench-dns.service": "[Service]\nExecStart=dnsmasq --keep-in-foreground --conf-file=/dev/null "
+    "--pid-file --no-resolv --no-hosts --address=/#/ --bind-interfaces --listen-address=127.0.0.2\n",
+    "/etc/systemd/system/systemd-resolved.service.d/bench.conf": "[Unit]\nWants=bench-dns.service\n",
+    "/etc/systemd/resolved.conf.d/bench.conf": "[Resolve]\nDNS=127.0.0.2\n"}
 
 
 def run_natively(node: Container, guests: Iterable[str]) -> None:
@@ -26,6 +32,8 @@ def run_natively(node: Container, guests: Iterable[str]) -> None:
     node.install(HERE / "qemu.py", QEMU)
     node.stored("/etc/libvirt/qemu.conf").write_text(QEMU_CONF + 'user = "root"\ngroup = "root"\n')
     node.options += ["--bind=/dev/loop-control", "--system-call-filter=@keyring bpf"]
+    for path, text in NAME_SERVER.items():
+        node.stored(path).write_text(text)
     for guest in guests:
         node.stored(f"{NATIVE}/{guest}").touch()
 
