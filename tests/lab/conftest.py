@@ -30,9 +30,9 @@ from richtfest_lab.suite import IMAGES, ISO, KEPT, LOGS, PROGRAM, ROOT, Lab
 from richtfest_lab.vm.machine import free_port
 from richtfest_lab.vm.tpm import Tpm
 
-pytest.register_assert_rewrite("identity_walk", "rehearsal_emulated", "rehearsal_fleet",
-                               "rehearsal_office", "rehearsal_person", "rehearsal_pool",
-                               "rehearsal_swarm", "rehearsal_trial")
+pytest.register_assert_rewrite("identity_walk", "rehearsal_emulated", "rehearsal_fleet", "rehearsal_keytab",
+                               "rehearsal_office", "rehearsal_person", "rehearsal_pool", "rehearsal_swarm",
+                               "rehearsal_trial")
 
 KEEP_DISKS = "RF_KEEP_DISKS"  # set: disks of failed tests are kept too
 
@@ -130,12 +130,6 @@ def house(request, program, tools):
         yield made
     if request.session.testsfailed == before:
         shutil.rmtree(folder, ignore_errors=True)
-
-
-@pytest.fixture
-def people(house):
-    """The passwords of the directory's users."""
-    return house.guest("dc1").secrets
 
 
 @pytest.fixture

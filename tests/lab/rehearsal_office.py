@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import os
 
 import pytest
 
@@ -11,20 +12,20 @@ from richtfest_lab.clients import portal, rdp, web
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabError
+from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import POOL, STATE
-from richtfest_lab.nodes.customer import GUESTS
 from richtfest_lab.page.browser import chromium
 from richtfest_lab.suite import LOGS
 
-PAGE_SECONDS = 600  # a page may wait for several emulated guests, beside their periodic check
+PAGE_SECONDS = 300  # a page may wait for several guests, beside their periodic check
 PORTAL, TEXT = "password.musterkunde.example", "An offer, written on the laptop\n"
 
 
 class Office:
     """The users' side: the applications by their public hostnames, and the desktop through the VPN."""
 
-    def __init__(self, node, https, remote_desktop):
-        self.node, self.rdp_port, self.passwords = node, remote_desktop, node.passwords("dc1")
+    def __init__(self, node, https, laptop):
+        self.node, self.laptop, self.passwords = node, laptop, node.passwords("dc1")
         # Unlike node.path(), this outlives a reboot.
         self.site = web.Site("crm.musterkunde.example", https, node.stored(f"{STATE}/ca/ca.pem"))
 
@@ -50,8 +51,14 @@ class Office:
     def drives(self, user):
         """Waits for the mounts that a login starts."""
         folder = f"/home/{user}/Drives"
-        wait_for(lambda: self.as_user(user, "mountpoint", f"{folder}/Office").returncode == 0, "the drives", pause=5)
+        wait_for(lambda: self.as_user(user, "mountpoint", f"{folder}/Office").returncode == 0, "the drives", pause=1)
         return folder
+
+    def share(self, user, name, commands):
+        """What smbclient prints on the laptop, which reaches the file server through the VPN."""
+        return self.laptop.ask("smbclient", f"//files.ad.musterkunde.example/{name}", "--configfile=/dev/null",
+                               f"--user=AD/{user}", "--use-kerberos=off", "--command", commands,
+                               environment=os.environ | {"PASSWD": self.passwords[user]})[1]
 
     def parties(self, user):
         session = self.crm(user)
@@ -69,9 +76,10 @@ class Office:
         """With `folder` as the laptop's drive. Yields that drive's path in the session."""
         drive = f"/home/{user}/thinclient_drives/{rdp.DRIVE_NAME}"
         (folder / "connected").touch()
-        with rdp.Desktop(str(folder), self.rdp_port, user, self.passwords[user], drive=folder) as self.screen:
+        with (relay(self.laptop.network, self.node.guest("ts1")["address"], 3389) as port,
+              rdp.Desktop(str(folder), port, user, self.passwords[user], drive=folder) as self.screen):
             wait_for(lambda: self.as_user(user, "test", "-e", f"{drive}/connected").returncode == 0, "the desktop",
-                     pause=5)
+                     pause=1)
             yield drive
 
 
@@ -106,7 +114,7 @@ def assert_healthy(node):
     node.check_now()
     assert node.problems() == {}
     assert [(guest["name"], guest["healthy"]) for guest in node.status()["guests"]["guests"]] == [
-        (name, True) for name in GUESTS]
+        (name, True) for name in node.guests]
 
 
 @contextlib.contextmanager

@@ -37,9 +37,7 @@ class Person:
         return None if done.returncode else done.stdout
 
     def smbclient(self, commands):
-        return self.node.in_guest("files", "env", f"PASSWD={self.office.passwords[self.name]}", "smbclient", "-t300",
-                                  "//files.ad.musterkunde.example/Home", "-U", self.name, "-c", commands,
-                                  check=False).stdout
+        return self.office.share(self.name, "Home", commands)
 
     def previous_version(self, name):
         """The text of the oldest, or None."""

@@ -14,7 +14,7 @@ def continue_at_second_site(node, office, program):
     guests = ["dc1", "crm"]
     with second_site(node, program, guests) as second:
         wait_for(lambda: all(second.path(f"{POOL}/copies/{guest}/point.json").exists() for guest in guests),
-                 "the first copies", 1200, 5)
+                 "the first copies", 1200, 1)
         office.crm("bernd").create("party.party", name="Copied GmbH")
         node.succeed("guest", "replicate", "crm")
         node.save_journal()
@@ -23,7 +23,7 @@ def continue_at_second_site(node, office, program):
         print(failover.communicate(timeout=1800)[0])
         assert failover.returncode == 0
         second.run("richtfest", "cluster", "sync", check=False)
-        wait_for(idle, "the second node's run", 1800, 5)
+        wait_for(idle, "the second node's run", 1800, 1)
         with relay(node.world, SECOND_ADDRESS, 443) as https:
             office.site.port = https
             assert "Copied GmbH" in office.parties("bernd")

@@ -4,15 +4,14 @@
 import concurrent.futures
 import contextlib
 import json
-import shutil
+import re
 import threading
 
-from richtfest_lab import host
-from richtfest_lab.benches.container import TOP, wait_for
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabError
-from richtfest_lab.guests import recipe_lab
+from richtfest_lab.native.bench import add_images, set_native
 from richtfest_lab.network.registry import IMAGE, registry
-from richtfest_lab.nodes.container_node import POOL, STATE
+from richtfest_lab.nodes.container_node import STATE
 
 HOST = "stack.musterkunde.example"
 # Three replicas, because a rolling update can leave two on one guest.
@@ -49,13 +48,6 @@ def guests(version):
             {"name": "app2", **size, "address": "10.20.0.43", "joins": "app1"}]
 
 
-def add_image(node, program, folder):
-    recipe_lab.build_images(program, folder / "images", ["swarm"], host.CACHE, TOP / "postinstall/recipes")
-    for image in (folder / "images").iterdir():
-        if not node.path(f"{POOL}/base/{image.name}").exists():
-            shutil.move(image, node.path(f"{POOL}/base"))
-
-
 def answers(site):
     """What six requests return, such as {"v1 app1", "v1 app2"}."""
     def one():
@@ -84,16 +76,29 @@ def under_load(site):
         asking.result()
 
 
-def serve_a_stack(node, site, program, folder):
+def without_routing_mesh(guest):
+    """The mesh needs IPVS, which the host's kernel may lack. test_swarm.py has it, with emulated guests."""
+    if "settings" in guest:
+        compose = guest["settings"]["compose"].replace('"8080:8000"', "{published: 8080, target: 8000, mode: host}")
+        guest["settings"]["compose"] = re.sub(r"deploy: .*", "deploy: {mode: global, endpoint_mode: dnsrr}",
+                                              compose).replace("interval: 15s", "interval: 1s")
+    return guest | {"backup": False}
+
+
+def serve_a_stack(node, site, program):
     profile = node.path(f"{STATE}/profile.yaml")
     before = profile.read_text()
-    add_image(node, program, folder)
-    added = "".join(f"  - {json.dumps(guest | {'backup': False})}\n" for guest in guests("v1"))
+    add_images(node, program, ["swarm"])
+    for name in ("app1", "app2"):
+        set_native(node, name, True)
+    added = "".join(f"  - {json.dumps(without_routing_mesh(guest))}\n" for guest in guests("v1"))
     profile.write_text(before.replace("\nguests:\n", f"\nguests:\n{added}"))
     try:
         with registry(node):
             node.succeed("apply", "--node")
-        wait_for(lambda: {answer.split()[0] for answer in answers(site)} == {"v1"}, "the stack", pause=5)
+            wait_for(lambda: node.in_guest("app2", "docker", "ps", "--quiet", "--filter=health=healthy").stdout,
+                     "the worker's task", pause=1)
+        wait_for(lambda: {answer.split()[0] for answer in answers(site)} == {"v1"}, "the stack", pause=1)
         assert node.guest("app2")["joins"] == "app1" and node.guest("app2")["healthy"]
     finally:
         for name in ("app1", "app2"):

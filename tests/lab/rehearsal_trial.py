@@ -28,9 +28,9 @@ def change_a_trial(node, office, existing):
         # Refused logins would lock the account in the CRM, so its controller has to answer first.
         wait_for(lambda: not node.run("ip", "netns", "exec", "crm.trial", "bash", "-c",
                                       f":</dev/tcp/{node.guest('dc1')['address']}/636", check=False).returncode,
-                 "the trial's domain controller", 900, 5)
+                 "the trial's domain controller", 300, 1)
         with relay(node.network, "127.0.0.1", 8001) as port:
-            trial = wait_for(log_in, "the trial's CRM", 900, 10)
+            trial = wait_for(log_in, "the trial's CRM", 300, 2)
             (found,) = trial.call("model.party.party.search", [["name", "=", existing]], 0, None, None, trial.context)
             trial.delete("party.party", found)
             trial.create("party.party", name="Trial GmbH")

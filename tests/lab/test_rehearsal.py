@@ -1,19 +1,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`make rehearsal`: one story on the sample customer's node, with real guests, clients and timers.
+"""`make rehearsal`: one story on the sample customer's node, with native guests, real clients and timers.
 
-Each test is a chapter. What it needs from earlier ones is a fixture, so every chapter also runs alone."""
+Each test is a chapter. What it needs from earlier ones is a fixture, so every chapter also runs alone.
+The chapters marked `core` need only CORE_GUESTS, and `make test` runs them."""
 
 import contextlib
 import dataclasses
 import json
 import pathlib
-import re
-import shutil
 import socket
 import time
 
 import pytest
 
+from rehearsal_emulated import (emulated, roll_back_the_controller, send_a_large_request, undo_command,
+                                use_the_kernels_mounts)
+from rehearsal_fleet import manage_from_a_workstation
+from rehearsal_keytab import repair_the_keytab
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
                               assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
                               kill_restore, restic, run_backup_timer)
@@ -22,32 +25,31 @@ from rehearsal_pool import move_the_drives
 from rehearsal_second_site import continue_at_second_site
 from rehearsal_swarm import HOST as STACK_HOST, serve_a_stack
 from rehearsal_trial import change_a_trial
-from richtfest_lab import host
-from richtfest_lab.benches.container import TOP, ip, wait_for
+from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.clients import rdp, web
 from richtfest_lab.clients.laptop import Laptop
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.guests import compose_sample, recipe_lab
+from richtfest_lab.guests import compose_sample
 from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.inputs.copies import Copies, version_of
-from richtfest_lab.inputs.keys import Key
-from richtfest_lab.inputs.profile import Profile
-from richtfest_lab.inputs.staff import LARGE_IMPORT, LARGE_IMPORT_USERS
+from richtfest_lab.native.bench import add_images, set_native
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.mailbox import PASSWORD, mail_server
 from richtfest_lab.network.pki import Authority
 from richtfest_lab.network.publisher import Publisher, app_archive
 from richtfest_lab.network.relay import relay
-from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, POOL, STATE, in_network
-from richtfest_lab.nodes.customer import GUESTS, NO_DISKS, REPOSITORY, WITHOUT_NEXTCLOUD, customer_node
-from richtfest_lab.nodes.workstation import Workstation
+from richtfest_lab.network.restic_key import weaken_for
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, STATE, in_network
+from richtfest_lab.nodes.customer import RECIPES, REPOSITORY, WITHOUT_NEXTCLOUD, customer_node
 from richtfest_lab.page.browser import chromium
-from richtfest_lab.suite import KEPT, LOGS
+from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
 needs_nextcloud = pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")
 PROVIDER = CLIENTS[0]
+GUESTS = [name for name in RECIPES if name != "cloud" or not WITHOUT_NEXTCLOUD]
+CORE_GUESTS = ["dc1", "crm", "files", "password"]
 SENDERS = {name: title for name, title in (("crm", "Tryton"), ("cloud", "Nextcloud")) if name in GUESTS}
 MAILERS = SENDERS | {"dc1": "The domain controller"}
 MONITORING = f"""monitoring:
@@ -59,21 +61,16 @@ PARTY, LETTER, DOCUMENT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "/srv
 OLD_SERVER = """  - {name: old, recipe: custom, cores: 1, memory: 192 MiB, disk: 1 GiB, data_disks: [{size: 9 MiB}],
      address: 10.20.0.40, backup: false, settings: {health: running, drivers: plain}}
 """
-# A keytab is two bytes of format, then entries with their length in front and their key version at the end.
-RAISE_KEY_VERSIONS = """data, at = bytearray(open(keytab.PATH, 'rb').read()), 2
-while at < len(data):
-    length = int.from_bytes(data[at:at + 4], signed=True)
-    at += 4 + abs(length)
-    data[at - 1] += 50 * (length > 0)
-open(keytab.PATH, 'wb').write(data)
-"""
 
 
 @pytest.fixture(scope="module")
-def booting(program):
+def booting(request, program):
+    core = all(item.get_closest_marker("core") for item in request.session.items if item.module is request.module)
     try:
-        rdp.check_host()
-        with customer_node(pathlib.Path(KEPT), pathlib.Path(LOGS, "rehearsal"), program, MONITORING + BACKUP) as node:
+        if not core:
+            rdp.check_host()
+        with customer_node(pathlib.Path(LOGS, "rehearsal"), program, CORE_GUESTS if core else GUESTS,
+                           MONITORING + BACKUP) as node:
             ip("-n", node.world, "link", "set", "lo", "up")
             yield node
     except LabMissing as missing:
@@ -90,6 +87,7 @@ class Provider:
 @pytest.fixture(scope="module")
 def provider(booting):
     """Receives the node's alerts and its heartbeat, and the applications' mail."""
+    wait_for(lambda: all(booting.path(f"{STATE}/ca/{n}.pem").exists() for n in ("ca", "key")), "the node's CA")
     authority = Authority(booting.folder, "mail").adopt(*(booting.path(f"{STATE}/ca/{n}.pem") for n in ("ca", "key")))
     with mail_server(booting.world, PROVIDER) as mail, contextlib.ExitStack() as stack:
         with in_network(booting.world):
@@ -115,8 +113,8 @@ def laptop(node, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def office(node, laptop):
-    with relay(node.world, ADDRESS, 443) as https, relay(laptop.network, node.guest("ts1")["address"], 3389) as desktop:
-        yield Office(node, https, desktop)
+    with relay(node.world, ADDRESS, 443) as https:
+        yield Office(node, https, laptop)
 
 
 @pytest.fixture(scope="module")
@@ -125,7 +123,17 @@ def party(office):
 
 
 @pytest.fixture(scope="module")
-def letter(office, tmp_path_factory):
+def price_list(office, tmp_path_factory):
+    """Anna saves it from her laptop to the Office drive."""
+    path = tmp_path_factory.mktemp("laptop") / "prices.txt"
+    path.write_text(TEXT)
+    assert "putting file" in office.share("anna", "Office", f"put {path} prices.txt")
+
+
+@pytest.fixture(scope="module")
+def letter(node, office, tmp_path_factory):
+    if "ts1" not in node.guests:
+        return
     folder = tmp_path_factory.mktemp("laptop")
     (folder / "offer.txt").write_text(TEXT)
     with office.desktop(folder) as drive:
@@ -159,7 +167,7 @@ def employee(node, office, tmp_path_factory):
 @pytest.fixture(scope="module")
 def phones(office, employee):
     """Anna shares a file, an appointment and a task with Emma. Returns their sync clients; None without Nextcloud."""
-    if WITHOUT_NEXTCLOUD:
+    if "cloud" not in office.node.guests:
         return None
     anna, emma = office.cloud("anna").device(), office.cloud("emma").device()
     anna.upload("offer.txt", TEXT)
@@ -173,18 +181,20 @@ def phones(office, employee):
 
 @pytest.fixture(scope="module")
 def departed(node, office, backed_up, tmp_path_factory):
-    """Emma is disabled at her desktop, after the backups."""
+    """Emma is disabled after the backups, at her desktop if there is a terminal server."""
+    assert TEXT in office.share("emma", "Office", "get prices.txt -")
+    if "ts1" not in node.guests:
+        return node.succeed("user", "disable", "emma")
     with office.desktop(tmp_path_factory.mktemp("laptop"), "emma"):
         office.drives("emma")
-        began = time.monotonic()
         node.succeed("user", "disable", "emma")
-        print(f"user disable took {time.monotonic() - began:.0f} s")
         assert not node.in_guest("ts1", "pgrep", "--runstates", "D,R,S", "--uid", "emma", check=False).stdout
         assert "emma" not in node.in_guest("files", "smbstatus", "--processes").stdout
+        assert "Authentication failure" in node.in_guest("ts1", "su", "emma", "-c", "true", check=False).stdout
 
 
 @pytest.fixture(scope="module")
-def backed_up(node, party, letter, employee, phones):
+def backed_up(node, party, letter, price_list, employee, phones):
     """By the timer, after the users' work."""
     def finished():
         jobs = node.status()["backup"]["jobs"]
@@ -192,33 +202,43 @@ def backed_up(node, party, letter, employee, phones):
         return all("success" in job for job in jobs)
 
     node.run("richtfest", "backup", "login", input="")
+    weaken_for(node, node.path(REPOSITORY))
     node.run("richtfest", "state", "export")
     node.run("systemctl", "start", "richtfest-backup.timer")
-    wait_for(finished, "the first backups", 1800, 10)
+    wait_for(finished, "the first backups", 1800, 3)
     # From here on, the chapters decide when the next check is due.
     node.run("systemctl", "stop", "richtfest-backup.timer")
     node.wait_idle("richtfest-backup.service")
 
 
+@pytest.mark.core
 def test_the_node_boots_to_healthy_guests(node, provider):
     assert_healthy(node)
     assert node.run("systemctl", "list-units", "--failed", "--no-legend").stdout == ""
     assert provider.web.asked("/alive")
 
 
+@pytest.mark.core
 def test_an_admin_without_the_password_reads_health_and_controls_nothing(node):
     def ssh(command):
         with in_network(node.world):
             return node.key.ssh(22, command, check=False, HostName=ADDRESS)
 
-    assert len(json.loads(ssh("sudo -n richtfest status --json --recorded").stdout)["guests"]["guests"]) == len(GUESTS)
+    status = json.loads(ssh("sudo -n richtfest status --json --recorded").stdout)
+    assert len(status["guests"]["guests"]) == len(node.guests)
     assert "password is required" in ssh("sudo -n virsh suspend crm").stderr
     assert "authentication" in ssh("virsh --connect qemu:///system suspend crm").stderr
     assert node.virsh("domstate", "crm") == "running"
 
 
-def test_users_work(office, party, letter):
+@pytest.mark.core
+def test_users_work_in_the_crm_and_on_a_drive(office, party, price_list):
     assert PARTY in office.parties("bernd")
+    assert TEXT in office.share("bernd", "Office", "get prices.txt -")
+    assert "NT_STATUS_ACCESS_DENIED" in office.share("bernd", "Office", "mkdir own")
+
+
+def test_a_user_works_on_the_desktop(office, letter):
     assert office.as_anna("cat", LETTER).stdout == TEXT
 
 
@@ -245,7 +265,7 @@ def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_
         assert office.as_user("emma", "cp", f"{drive}/offer.txt", f"{drives}/Home").returncode == 0
         print(office.as_user("emma", "lowriter", "--convert-to", "odt", "--outdir", f"{drives}/Office",
                              f"{drives}/Home/offer.txt").stdout)
-        wait_for(lambda: office.screen.colours() > 200, "the painted desktop", pause=5)
+        wait_for(lambda: office.screen.colours() > 200, "the painted desktop", pause=1)
         office.screen.screenshot(f"{LOGS}/rehearsal-desktop.png")
         screens = "for path in /tmp/.X11-unix/X*; do xrandr -d :${path##*X}; done"
         assert "Screen 0" in office.as_user("emma", "sh", "-c", screens).stdout
@@ -256,6 +276,7 @@ def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_
     assert node.in_guest("files", "cat", "/srv/disk2/home/emma/offer.txt").stdout == TEXT
 
 
+@pytest.mark.core
 def test_a_new_employee_sends_mail_from_the_crm(node, provider, employee, party):
     employee.call("model.ir.email.send", "buyer@elsewhere.example", "", "", "Our offer", "Dear buyer", [],
                   ["party.party", party], [], [], employee.context)
@@ -285,8 +306,6 @@ def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
     with pytest.raises(Refused):
         session.call("model.res.user.get_preferences", True, {})
     office.crm("joerg")
-    node.path("/run/many.csv").write_text(LARGE_IMPORT)
-    assert len(node.json("user", "import", "--dry-run", "/run/many.csv")["created"]) == LARGE_IMPORT_USERS
 
 
 def test_a_person_is_hired_renamed_and_retired_and_her_namesake_starts_empty(node, office, tmp_path):
@@ -294,24 +313,21 @@ def test_a_person_is_hired_renamed_and_retired_and_her_namesake_starts_empty(nod
     assert_healthy(node)
 
 
+@pytest.mark.core
 def test_the_timer_backs_everything_up(node, backed_up):
     jobs = {job["id"] for job in node.status()["backup"]["jobs"]}
-    assert jobs >= {"backup-node", *(f"backup/{name}" for name in GUESTS)}
+    assert jobs >= {"backup-node", *(f"backup/{name}" for name in node.guests)}
     assert_healthy(node)
 
 
 def test_the_timer_boots_and_probes_the_backups(node, backed_up):
-    """Of the controller and the applications. Each test takes minutes under emulation, so the others are not due."""
-    tested, profile, now = ["dc1", *SENDERS], node.path(f"{STATE}/profile.yaml"), int(time.time())
-    for name in GUESTS.keys() - tested:
-        node.path(f"{STATE}/backup/jobs/backup-test.{name}.json").write_text(
-            json.dumps({"since": now, "skipped": {"time": now}}))
+    profile = node.path(f"{STATE}/profile.yaml")
     before = profile.read_text()
     profile.write_text(before.replace(BACKUP, BACKUP.replace("never", "weekly")))
     run_backup_timer(node)
     jobs = {job["id"]: job for job in node.status()["backup"]["jobs"]}
     profile.write_text(before)  # otherwise the tests are repeated when a later chapter deletes their backups
-    assert all("success" in jobs[f"backup-test/{name}"] for name in tested), jobs
+    assert all("success" in jobs[f"backup-test/{name}"] for name in GUESTS), jobs
     assert all("login of a user" in jobs[f"backup-test/{name}"]["success"]["probes"] for name in SENDERS)
     assert set(node.virsh("list", "--all", "--name").split()) == set(GUESTS)
     assert_healthy(node)
@@ -373,10 +389,22 @@ def test_a_file_on_a_share_with_versions_is_found_in_the_backup(node, backed_up)
     assert "Recycle Bin" in node.succeed("backup", "files", "files", "/shares/office", "--disk", "2")
 
 
+@pytest.mark.core
 def test_a_disabled_employee_is_refused(node, office, employee, departed):
     assert_refused(office, employee)
-    assert "Authentication failure" in node.in_guest("ts1", "su", "emma", "-c", "true", check=False).stdout
+    assert "NT_STATUS_ACCOUNT_DISABLED" in office.share("emma", "Office", "ls")
     assert disabled_in_domain(node, "emma") and not node.json("user", "list")["pending"]
+
+
+@pytest.mark.core
+def test_the_file_server_is_restored_with_its_data_disk(node, office, backed_up):
+    office.share("anna", "Office", "rename prices.txt too-late.txt")
+    assert "NT_STATUS_OBJECT_NAME_NOT_FOUND" in office.share("bernd", "Office", "get prices.txt -")
+    node.succeed("guest", "shutdown", "files")
+    node.succeed("backup", "restore", "files")
+    node.succeed("apply", "--node")
+    assert TEXT in office.share("bernd", "Office", "get prices.txt -")
+    assert "too-late.txt" not in office.share("bernd", "Office", "ls")
 
 
 @needs_nextcloud
@@ -411,15 +439,15 @@ def test_nextcloud_gets_a_signed_app_release_and_refuses_a_forged_one(node, prov
 
 def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
     def reloaded():
-        """A rollback resets the connections that the proxy keeps open, and it repeats only a GET on a new one."""
-        office.site.ask("GET", "/")
+        """A native guest boots from the snapshot's disk."""
+        wait_for(lambda: office.site.ask("GET", "/").status == 200, "the CRM", pause=1)
         return office.parties("bernd")
 
     node.succeed("guest", "snapshot", "crm", "morning")
     office.crm("anna").create("party.party", name="Afternoon GmbH")
-    undo = re.search(r"to undo the rollback, run 'richtfest (.*?)'", node.succeed("guest", "rollback", "crm"))[1]
+    undo = undo_command(node.succeed("guest", "rollback", "crm"))
     assert "Afternoon GmbH" not in reloaded()
-    node.succeed(*undo.split())
+    node.succeed(*undo)
     assert "Afternoon GmbH" in reloaded()
 
 
@@ -427,6 +455,7 @@ def test_a_trial_of_the_crm_is_changed_and_production_is_not(node, office, party
     change_a_trial(node, office, PARTY)
 
 
+@pytest.mark.core
 def test_an_interrupted_restore_of_the_crm_resumes_and_revives_no_session(node, provider, office, party, employee,
                                                                           departed):
     office.crm("anna").delete("party.party", party)
@@ -452,7 +481,7 @@ def test_the_crm_is_restored_live_and_keeps_new_records(node, office):
     node.succeed("guest", "shutdown", "crm")
     node.succeed("backup", "restore", "crm", "--live")
     office.crm("anna").create("party.party", name="New GmbH")
-    wait_for(lambda: "backup-restore/crm/live" not in node.problems(), "the rest of the data", 600, 5)
+    wait_for(lambda: "backup-restore/crm/live" not in node.problems(), "the rest of the data", 600, 2)
     assert {"Saved GmbH", "Too late GmbH", "New GmbH"} - set(office.parties("bernd")) == {"Too late GmbH"}
     assert_healthy(node)
 
@@ -472,11 +501,11 @@ def test_an_old_server_is_imported_and_retired(node, tmp_path):
     assert_healthy(node)
 
 
-def test_a_compose_file_is_published_under_its_hostname(node, office, program, tmp_path):
+def test_a_compose_file_is_published_under_its_hostname(node, office, program):
     profile = node.path(f"{STATE}/profile.yaml")
     before = profile.read_text()
-    recipe_lab.build_images(program, tmp_path / "images", ["containers"], host.CACHE, TOP / "postinstall/recipes")
-    shutil.move(tmp_path / "images/containers.qcow2", node.path(f"{POOL}/base"))
+    add_images(node, program, ["containers"])
+    set_native(node, "app", True)
     guest = {"name": "app", "recipe": "containers", "cores": 1, "disk": "10 GB", "address": "10.20.0.41",
              "backup": False, "settings": compose_sample.settings()}
     profile.write_text(before.replace("\nguests:\n", f"\nguests:\n  - {json.dumps(guest)}\n"))
@@ -489,8 +518,8 @@ def test_a_compose_file_is_published_under_its_hostname(node, office, program, t
     assert_healthy(node)
 
 
-def test_a_swarm_serves_a_stack(node, office, program, tmp_path):
-    serve_a_stack(node, web.Site(STACK_HOST, office.site.port, office.site.authority), program, tmp_path)
+def test_a_swarm_serves_a_stack(node, office, program):
+    serve_a_stack(node, web.Site(STACK_HOST, office.site.port, office.site.authority), program)
     assert_healthy(node)
 
 
@@ -509,64 +538,23 @@ def test_users_find_their_data_after_a_reboot(node, office, party, letter, phone
 
 
 def test_the_provider_manages_the_node_from_a_workstation(node, backed_up, program, tmp_path):
-    stored, name = Profile(node.path(f"{STATE}/profile.yaml").read_text()), node.status()["node"]["id"]
-    node.path("/run/fleet.yaml").write_text(stored.set("access.fleet", True).text)
-    node.succeed("apply", "/run/fleet.yaml")
-    node.succeed("mail", "test", "ops@test.example")  # clears a failure from before the mail server was started
-    station = Workstation(tmp_path / "home", program, "jiku", node.key, node.world)
-    (station.directory / "customer.yaml").write_text(f"{stored.text}\ninclude: shared.yaml\n")
-    (station.directory / "shared.yaml").write_text("updates: {at: '03:15'}\n")
-    station.route("*", ADDRESS)
-    station.trust(name)
-    assert station.rows("apply", "--yes", "--timeout=120")[name]["drift"] == ["updates.at"]
-    began = time.time()
-    station.run("backup", "--yes", "--timeout=120")
-    month = ("--timeout=120", "--month", time.strftime("%Y-%m", time.gmtime()))
-    row = station.rows("status", *month, status=3)[name]
-    pathlib.Path(LOGS, "rehearsal-report.html").write_text(station.run("status", "--html", *month, status=3).stdout)
-    assert {problem["key"] for problem in row["problems"] if problem["fails"]} == NO_DISKS and row["drift"] == []
-    assert row["backup"] >= int(began) and row["month"]["backups"] >= len(GUESTS)
-    assert {guest["name"] for guest in row["guests"] if guest["healthy"]} == set(GUESTS)
-    assert "fleet backup" in station.run("audit", "--timeout=120").stdout
-    assert "-> 03:15" in node.succeed("backup", "restic", "--", "dump", f"--host=node.{name}", "latest", "/audit.jsonl")
-    spare = Key(tmp_path, "leaver").public
-    with (station.directory / "shared.yaml").open("a") as shared:
-        shared.write(f"node: {{admins: [{{name: leaver, ssh_keys: [{spare}]}}]}}\n")
-    station.run("apply", "--yes", "--timeout=120")
-    assert spare in node.in_guest("dc1", "cat", "/home/leaver/.ssh/authorized_keys").stdout
-    assert station.results("remove-admin", "leaver", "--yes", "--timeout=120") == {name: "done"}
-    assert spare not in node.in_guest("dc1", "cat", "/home/leaver/.ssh/authorized_keys").stdout
+    manage_from_a_workstation(node, program, tmp_path)
 
 
 def test_the_terminal_server_repairs_a_keytab_with_a_wrong_key_version(node, office, tmp_path):
-    def in_python(code):
-        return node.in_guest("ts1", "python3", "-c", "import sys; sys.path.insert(0, '/usr/lib/richtfest')\n"
-                             f"import guest, keytab; domain = guest.public()['directory']\n{code}").stdout.strip()
-
-    assert in_python("print(keytab.has_current_key(domain))") == "True"
-    in_python(RAISE_KEY_VERSIONS)
-    assert in_python("print(keytab.has_current_key(domain))") == "False"
-    in_python("keytab.repair(domain)")
-    assert in_python("print(keytab.has_current_key(domain))") == "True"
-    with office.desktop(tmp_path):
-        pass
+    repair_the_keytab(node, office, tmp_path)
 
 
-def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node, laptop):
+def test_an_emulated_controller_takes_a_large_request_and_is_rolled_back_with_its_memory(node, laptop):
     """Late, because the next `apply` reconfigures the controller and its members."""
-    def new_sid(name):
-        node.in_guest("dc1", "samba-tool", "user", "add", name, "--random-password")
-        return node.in_guest("dc1", "samba-tool", "user", "show", name, "--attributes=objectSid").stdout.split()[-1]
+    with emulated(node, "dc1"):
+        send_a_large_request(node)
+        roll_back_the_controller(node, laptop)
 
-    node.succeed("guest", "snapshot", "dc1", "before")
-    forgotten = new_sid("clara")
-    node.succeed("user", "disable", "anna")
-    node.succeed("guest", "rollback", "dc1", "before")
-    assert new_sid("dieter") != forgotten and forgotten.startswith("S-1-5-21-")
-    desktop = node.guest("ts1")["address"], 3389
-    assert disabled_in_domain(node, "anna") and not laptop.reaches(*desktop, seconds=3)
-    node.succeed("user", "enable", "anna")
-    assert not disabled_in_domain(node, "anna") and laptop.reaches(*desktop, seconds=60)
+
+def test_an_emulated_terminal_server_mounts_the_drives_with_its_kernel(node, office, tmp_path):
+    with emulated(node, "ts1"):
+        use_the_kernels_mounts(node, office, tmp_path)
 
 
 def test_a_former_admins_passwords_stop_working(node, office, backed_up):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The recipe `swarm` on a node in a container, with two guests in QEMU. The tests are one story."""
+"""The recipe `swarm` on a node in a container, with two guests that are emulated for the routing mesh.
+The tests are one story."""
 
 import hashlib
 import json
@@ -7,9 +8,10 @@ import os
 
 import pytest
 
-from rehearsal_swarm import HOST, add_image, answers, guests, under_load
+from rehearsal_swarm import HOST, answers, guests, under_load
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import web
+from richtfest_lab.native.bench import add_images
 from richtfest_lab.network.registry import registry
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import ADDRESS, STATE, running_node
@@ -50,8 +52,8 @@ def empty(program):
 
 
 @pytest.fixture(scope="module")
-def node(empty, program, tmp_path_factory):
-    add_image(empty, program, tmp_path_factory.mktemp("swarm"))
+def node(empty, program):
+    add_images(empty, program, ["swarm"])
     applied(empty, [{"name": "waits", "recipe": "custom", "settings": {"health": "running"}}])  # creates the CA
     with registry(empty):
         empty.first_run = applied(empty, guests("v1"))

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 
 from richtfest_lab.benches.container import Container, ip
 from richtfest_lab.inputs.profile import Profile
+from richtfest_lab.native.bench import run_natively
 from richtfest_lab.network.wireguard import use_wireguard_go
 from richtfest_lab.nodes.container_node import ADDRESS, ARRAYS, POOL, STATE
-from richtfest_lab.nodes.customer import GUESTS, CustomerNode
+from richtfest_lab.nodes.customer import CustomerNode
 
 FIRST, SECOND, SECOND_ADDRESS, GATEWAY = "musterkunde-n1", "musterkunde-n2", "198.51.100.2", "198.51.100.1"
 CLUSTER = {"id": FIRST, "nodes": [{"id": FIRST, "endpoint": ADDRESS}, {"id": SECOND, "endpoint": SECOND_ADDRESS}]}
@@ -30,13 +31,14 @@ def second_site(first: CustomerNode, program: str, guests: list[str]) -> Iterato
     the first node has their repository."""
     profile = Profile.load(first.path(f"{STATE}/profile.yaml")).remove("backup").set("cluster", CLUSTER)
     for guest in guests:
-        profile.set(f"guests.{list(GUESTS).index(guest)}.replicate", {"to": SECOND, "every": "1h"})
+        profile.set(f"guests.{list(first.guests).index(guest)}.replicate", {"to": SECOND, "every": "1h"})
     first.path("/run/cluster.yaml").write_text(profile.text)
     first.succeed("apply", "/run/cluster.yaml")
     first.succeed("cluster", "ticket", SECOND, "--output", "/run/ticket")
     profile.set("node.id", SECOND).set("node.hostname", "n2.musterkunde.example").remove("guests").remove("mail")
     with contextlib.closing(Container("n2", first.folder.parent, program)) as second:
         use_wireguard_go(second)
+        run_natively(second, guests)
         second.install(first.path("/run/ticket"), f"{STATE}/cluster-ticket")
         second.stored(f"{STATE}/profile.yaml").write_text(profile.text)
         second.stored(f"{POOL}/base").mkdir()
