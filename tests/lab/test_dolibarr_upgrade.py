@@ -1,23 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Dolibarr guest with data goes from 22 to 24 by `guest upgrade`, beside its domain controller on a container node.
+"""A native Dolibarr guest with data goes from 22 to 24 by `guest upgrade`, beside its domain controller.
 
 RF_ARTEFACTS supplies dolibarr-22 and, as dolibarr, release 24."""
 
 import hashlib
 import os
-import shutil
 
 import pytest
 
-from richtfest_lab import host
-from richtfest_lab.benches.container import TOP, ip
+from richtfest_lab.benches.container import ip
 from richtfest_lab.clients import web
 from richtfest_lab.clients.dolibarr import Dolibarr
-from richtfest_lab.guests import recipe_lab
 from richtfest_lab.inputs.copies import Copies
+from richtfest_lab.native.bench import add_images, run_natively
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.relay import relay
-from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, POOL, STATE, in_network, running_node
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, STATE, in_network, running_node
 from richtfest_lab.suite import LOGS
 
 LACKING = Copies().lacks("dolibarr", "dolibarr-22")
@@ -32,13 +30,12 @@ guests:
 
 
 @pytest.fixture(scope="module")
-def node(program, tmp_path_factory):
-    images = tmp_path_factory.mktemp("dolibarr") / "images"
-    recipe_lab.build_images(program, images, ["active-directory", "dolibarr"], host.CACHE, TOP / "postinstall/recipes",
-                            Copies(dolibarr="dolibarr-22"))
-    for running in running_node(os.path.join(LOGS, "dolibarr-upgrade"), program):
-        for image in images.iterdir():
-            shutil.move(image, running.path(f"{POOL}/base"))
+def node(program):
+    def prepare(node):
+        run_natively(node, ["dc1", "erp"])
+        add_images(node, program, ["active-directory", "dolibarr"], Copies(dolibarr="dolibarr-22"))
+
+    for running in running_node(os.path.join(LOGS, "dolibarr-upgrade"), program, prepare):
         running.configure(PROFILE)
         assert running.finish("apply", "--node")[0] == 0
         running.in_guest("erp", *NO_APT_SOURCES)

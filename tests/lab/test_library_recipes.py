@@ -411,17 +411,3 @@ def test_caddys_absence_is_a_reason_to_skip(monkeypatch, tmp_path):
     with pytest.raises(LabMissing, match="no Caddy"):
         caddy.program()
     assert free_port()
-
-
-def test_images_of_an_iso_lack_what_that_iso_lacks(tmp_path, monkeypatch):
-    """They are given to the tests by RF_GUEST_IMAGES; those of another build have nobody who says anything about them."""
-    image, row = tmp_path / "crm.qcow2", {"name": "crm-source", "recipes": "crm, shop", "state": "waiting"}
-    manifest = {"payloads": [{"path": "/guests/crm.qcow2", "size": 3}], "artefacts": [row, {**row, "name": "more", "state": "included"}]}
-    (tmp_path / "x.iso.json").write_text(json.dumps(manifest))
-    monkeypatch.setattr(suite, "IMAGES", str(tmp_path))
-    monkeypatch.setattr(suite, "ISO", str(tmp_path / "x.iso"))
-    image.write_bytes(b"one")
-    assert suite.lacking_artefacts(None, "crm") == ["crm-source"]
-    image.write_bytes(b"another")
-    assert suite.lacking_artefacts(None, "crm") == []
-    assert suite.lacking_artefacts(None, "shop") == []

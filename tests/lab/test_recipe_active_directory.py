@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The directory without a node: what a computer that belongs to the domain does with it."""
+"""The domain controller as a native guest, used as a computer of the domain would."""
 
 import json
 
@@ -10,6 +10,7 @@ from richtfest_lab.clients import dns, ldaps
 from richtfest_lab.clients.kerberos import Kerberos
 from richtfest_lab.clients.smb import Share
 from richtfest_lab.errors import LabError, LabMissing
+from richtfest_lab.nodes.application import application
 
 pytestmark = pytest.mark.long
 
@@ -18,13 +19,13 @@ POLICY = "\\\\".join((DOMAIN, "Policies", "{31B2F340-016D-11D2-945F-00C04FB984F9
 
 
 @pytest.fixture(scope="module")
-def dc1(house):
-    return house.up("dc1")
+def dc1(program):
+    yield from application(program, "active-directory")
 
 
 @pytest.fixture
 def anna(dc1):
-    return dc1.secrets["user.anna"]
+    return dc1.people["anna"]
 
 
 def test_its_services_are_found_by_dns(dc1):
@@ -34,15 +35,15 @@ def test_its_services_are_found_by_dns(dc1):
     assert dns.services(dc1.port(53), f"_sip._tcp.{DOMAIN}") == []
 
 
-def test_a_user_binds_by_ldaps_and_sees_his_groups(dc1, house, anna):
+def test_a_user_binds_by_ldaps_and_sees_his_groups(dc1, anna):
     pytest.importorskip("ldap3", reason="apt install python3-ldap3")
     port, name = dc1.port(636), dc1.about["fqdn"]
-    connection = ldaps.bind(port, name, house.ca, f"anna@{REALM}", anna)
+    connection = ldaps.bind(port, name, dc1.ca, f"anna@{REALM}", anna)
     assert ldaps.groups_of(connection, BASE, "anna") == ["cloud-users", "crm-users", "ts-users"]
     with pytest.raises(LabError, match="invalidCredentials"):
-        ldaps.bind(port, name, house.ca, f"anna@{REALM}", "wrong-Passw0rd")
+        ldaps.bind(port, name, dc1.ca, f"anna@{REALM}", "wrong-Passw0rd")
     with pytest.raises(LabError, match="(?i)certificate"):
-        ldaps.bind(port, "bank.example", house.ca, f"anna@{REALM}", anna)
+        ldaps.bind(port, "bank.example", dc1.ca, f"anna@{REALM}", anna)
 
 
 def test_a_ticket_opens_a_file(dc1, anna, kinit, tmp_path):
@@ -64,22 +65,22 @@ def test_a_ticket_opens_a_file(dc1, anna, kinit, tmp_path):
 
 
 def test_rpc_listens_only_on_ports_that_the_recipe_opens(dc1):
-    sockets = dc1.run("/usr/bin/ss", "-4Hltn").out.splitlines()
+    sockets = dc1.run("/usr/bin/ss", "-4Hltn").splitlines()
     dynamic = {port for line in sockets if (port := int(line.split()[3].rpartition(":")[2])) > 3269}
     assert dynamic and dynamic <= set(range(49152, 49408))
 
 
 def test_a_bridged_controller_registers_only_the_announced_address(dc1):
     mac, lan = "52:54:00:00:00:77", "192.168.20.5"
-    public = json.loads(dc1.run("/usr/bin/cat", "/etc/richtfest/guest.json").out)
-    dc1.agent.check("/usr/sbin/ip", "link", "add", "lan0", "address", mac, "type", "dummy")
+    public = json.loads(dc1.run("/usr/bin/cat", "/etc/richtfest/guest.json"))
+    dc1.run("/usr/sbin/ip", "link", "add", "lan0", "address", mac, "type", "bridge")
     try:
-        dc1.agent.check("/usr/sbin/ip", "address", "add", f"{lan}/24", "dev", "lan0")
+        dc1.run("/usr/sbin/ip", "address", "add", f"{lan}/24", "dev", "lan0")
         dc1.run("/usr/bin/tee", "/etc/richtfest/guest.json", input=json.dumps({**public, "lan": {"mac": mac}}))
         for kind, address in (("lan", lan), ("private", public["address"])):
-            dc1.agent.check("/usr/lib/richtfest/ad-dns-update", kind, timeout=600)
+            dc1.run("/usr/lib/richtfest/ad-dns-update", kind)
             for name in (DOMAIN, f"dc1.{DOMAIN}", f"gc._msdcs.{DOMAIN}"):
-                assert dc1.run("/usr/bin/host", "-t", "A", name).out == f"{name} has address {address}\n"
+                assert dc1.run("/usr/bin/host", "-t", "A", name) == f"{name} has address {address}\n"
     finally:
         dc1.run("/usr/bin/tee", "/etc/richtfest/guest.json", input=json.dumps(public))
-        dc1.agent.check("/usr/sbin/ip", "link", "delete", "lan0")
+        dc1.run("/usr/sbin/ip", "link", "delete", "lan0")

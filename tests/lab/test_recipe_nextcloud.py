@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nextcloud without a node, beside its directory: files, calendar and tasks of a user of the directory, by the published name. Debian does
-not carry it: skipped where its artefact is not there."""
+"""Nextcloud as a native guest: a domain user's files, calendar and tasks. Debian does not package it, so the tests
+are skipped without its artefacts."""
 
 import contextlib
 import os
@@ -12,7 +12,9 @@ import pytest
 from richtfest_lab.clients import browser, dav, logins, web
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.suite import lacking_artefacts, picture_path, published
+from richtfest_lab.inputs.copies import Copies
+from richtfest_lab.nodes.application import application
+from richtfest_lab.suite import picture_path
 
 pytestmark = pytest.mark.long
 
@@ -20,17 +22,18 @@ HOST = "cloud.musterkunde.example"
 
 
 @pytest.fixture(scope="module")
-def cloud(program, house):
-    lacking = lacking_artefacts(program, "nextcloud")
-    if "nextcloud" in lacking:
-        pytest.skip(f"waiting for artefact {', '.join(lacking)} (richtfest artefact list)")
-    with published(house, house.named("nextcloud")) as guest:
-        yield guest
+def cloud(program):
+    yield from application(program, "nextcloud")
 
 
 @pytest.fixture
-def anna(cloud, house, people):
-    return Dav(house.site(HOST), "anna", people["user.anna"])
+def people(cloud):
+    return cloud.people
+
+
+@pytest.fixture
+def anna(cloud, people):
+    return Dav(cloud.site(HOST), "anna", people["anna"])
 
 
 def test_a_file_goes_up_and_comes_back(anna):
@@ -40,12 +43,12 @@ def test_a_file_goes_up_and_comes_back(anna):
     anna.remove("Angebot.bin")
 
 
-def test_an_upload_may_pause(house, people, anna):
+def test_an_upload_may_pause(cloud, people, anna):
     """As on the train. Apache would end it (mod_reqtimeout)."""
     assert anna.may()
-    with contextlib.closing(house.site(HOST).connection()) as connection:
+    with contextlib.closing(cloud.site(HOST).connection()) as connection:
         connection.putrequest("PUT", f"{dav.ROOT}/files/anna/Foto.jpg")
-        for name, value in {**web.basic("anna", people["user.anna"]), "Content-Length": "2000000"}.items():
+        for name, value in {**web.basic("anna", people["anna"]), "Content-Length": "2000000"}.items():
             connection.putheader(name, value)
         connection.endheaders(b"x" * 1000)
         time.sleep(25)
@@ -63,29 +66,20 @@ def test_an_event_and_a_task_are_written_and_read(anna):
         anna.remove_item("werkstatt", uid)
 
 
-def test_who_may_not_is_refused(house, people, anna):
+def test_who_may_not_is_refused(cloud, people, anna):
     assert anna.may()
-    assert not Dav(house.site(HOST), "anna", "wrong-Passw0rd").may()
-    assert not Dav(house.site(HOST), "richtfest-stranger", people["probe"]).may()
+    assert not Dav(cloud.site(HOST), "anna", "wrong-Passw0rd").may()
+    assert not Dav(cloud.site(HOST), "richtfest-stranger", people["richtfest-stranger"]).may()
 
 
-@pytest.fixture
-def as_behind_a_node(cloud):
-    """Nextcloud takes the node's word for it that people come by HTTPS. In the lab the proxy's questions come from another address than the
-    node's, and a login would lead to http://, which its own page forbids the browser (form-action)."""
-    occ = ["/usr/sbin/runuser", "-u", "www-data", "--", "php", "-d", "apc.enable_cli=1", "/var/www/nextcloud/occ", "--no-interaction"]
-    cloud.agent.check(*occ, "config:system:delete", "overwritecondaddr", timeout=300)
-    cloud.agent.check("/usr/bin/systemctl", "reload", "php8.4-fpm.service")  # it looks at its files once a minute
-
-
-@pytest.mark.usefixtures("as_behind_a_node")
-def test_it_looks_like_nextcloud_in_a_browser(house, anna, people, tmp_path):
+@pytest.mark.skipif(bool(Copies().tree("nextcloud")), reason="a test copy of Nextcloud lacks the scripts of its pages")
+def test_it_looks_like_nextcloud_in_a_browser(cloud, anna, people, tmp_path):
     try:
         browser.check_host()
     except LabMissing as missing:
         pytest.skip(str(missing))
     for name in ("Angebot Dachdeckerei Ziegler.md", "Aufmaß Schreinerei Holzmann.md"):
         anna.upload(urllib.parse.quote(name), b"# Richtfest\n")
-    with browser.Browser(tmp_path, {HOST: house.proxy.port}, house.ca) as chromium:
-        logins.cloud(chromium, HOST, "anna", people["user.anna"], "Aufmaß Schreinerei Holzmann")
+    with browser.Browser(tmp_path, {HOST: cloud.https}, cloud.ca) as chromium:
+        logins.cloud(chromium, HOST, "anna", people["anna"], "Aufmaß Schreinerei Holzmann")
         chromium.screenshot(picture_path(tmp_path, "nextcloud.png"))

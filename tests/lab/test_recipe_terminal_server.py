@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The terminal server without a node, beside its directory: a user in its group gets a desktop over RDP, nobody else does."""
+"""The terminal server as a native guest: only a user in its group gets a desktop over RDP."""
 
 import time
 
@@ -7,7 +7,8 @@ import pytest
 
 from richtfest_lab.clients import rdp
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.suite import alone, picture_path
+from richtfest_lab.nodes.application import application
+from richtfest_lab.suite import picture_path
 
 pytestmark = pytest.mark.long
 
@@ -16,31 +17,31 @@ LOG = "/var/log/xrdp-sesman.log"
 
 
 @pytest.fixture(scope="module")
-def ts1(house):
+def ts1(program):
     try:
         rdp.check_host()
     except LabMissing as missing:
         pytest.skip(str(missing))
-    with alone(house, "ts1") as guest:
-        yield guest
+    yield from application(program, "terminal-server")
+
+
+@pytest.fixture
+def people(ts1):
+    return ts1.people
 
 
 def programs(guest, user):
     """The names of what runs for that user."""
-    done = guest.run("/bin/ps", "-o", "comm=", "-u", user)
-    return set(done.out.split())
+    return set(guest.run("/bin/ps", "-o", "comm=", "-u", user, check=False).split())
 
 
-def tickets(guest, user):
-    """The Kerberos tickets of that user's sessions; each has a cache with a name of its own."""
-    numbers = guest.agent.check("/usr/bin/id", "-u", user).strip()
-    caches = guest.run("/usr/bin/find", "/tmp", "-maxdepth", "1", "-name", f"krb5cc_{numbers}*").out.split()
-    return "".join(guest.run("/usr/bin/klist", "-c", cache).out for cache in caches)
+def as_anna(guest, *argv):
+    return guest.run("/usr/sbin/runuser", "-u", "anna", "--", *argv, check=False)
 
 
 def refusals(guest):
     """How often the session manager has refused somebody."""
-    return len(guest.run("/bin/grep", "-aiE", "pam_acct_mgmt failed|denied", LOG).out.splitlines())
+    return len(guest.run("/bin/grep", "-aiE", "pam_acct_mgmt failed|denied", LOG, check=False).splitlines())
 
 
 def wait_for(works, seconds=DESKTOP_SECONDS):
@@ -49,22 +50,22 @@ def wait_for(works, seconds=DESKTOP_SECONDS):
     while not works():
         if time.monotonic() > deadline:
             return False
-        time.sleep(3)
+        time.sleep(1)
     return True
 
 
-def test_its_certificate_is_trusted(ts1, house):
-    assert rdp.tls_version(ts1.port(RDP), ts1.about["fqdn"], house.ca) in ("TLSv1.2", "TLSv1.3")
+def test_its_certificate_is_trusted(ts1):
+    assert rdp.tls_version(ts1.port(RDP), ts1.about["fqdn"], ts1.ca) in ("TLSv1.2", "TLSv1.3")
 
 
 def test_a_user_of_the_group_gets_a_desktop(ts1, people, tmp_path):
-    with rdp.Desktop(str(tmp_path), ts1.port(RDP), "anna", people["user.anna"]) as desktop:
+    with rdp.Desktop(str(tmp_path), ts1.port(RDP), "anna", people["anna"]) as desktop:
         there = wait_for(lambda: {"xfce4-session", "xfce4-panel", "xfwm4", "xfdesktop"} <= programs(ts1, "anna"))
         assert there, (programs(ts1, "anna"), desktop.log(), desktop.screenshot("no-desktop.png"))
         shown = wait_for(lambda: desktop.colours() > MANY_COLOURS, 60)
         assert shown, (desktop.colours(), desktop.log(), desktop.screenshot("no-desktop.png"))
         assert desktop.connected()
-        assert "krbtgt/AD.MUSTERKUNDE.EXAMPLE" in tickets(ts1, "anna")
+        assert "krbtgt/AD.MUSTERKUNDE.EXAMPLE" in as_anna(ts1, "klist")
         desktop.screenshot(picture_path(tmp_path, "desktop.png"))
 
 
@@ -73,16 +74,15 @@ def test_a_file_of_the_laptop_is_read_in_the_session(ts1, people, tmp_path):
     shared.mkdir()
     (shared / "note.txt").write_text(text, encoding="ascii")
     note = f"/home/anna/thinclient_drives/{rdp.DRIVE_NAME}/note.txt"
-    with rdp.Desktop(str(tmp_path), ts1.port(RDP), "anna", people["user.anna"], drive=shared) as desktop:
-        # Her session may be there from before, and gets the drive when she is back in it. As anna: nobody else may look into it, not even root.
-        read = wait_for(lambda: ts1.run("/usr/sbin/runuser", "-u", "anna", "--", "/bin/cat", note).out == text)
-        assert read, (ts1.run("/usr/sbin/runuser", "-u", "anna", "--", "/bin/ls", "-lR", "/home/anna/thinclient_drives"), desktop.log())
+    with rdp.Desktop(str(tmp_path), ts1.port(RDP), "anna", people["anna"], drive=shared) as desktop:
+        # As Anna, because not even root may open her drive.
+        assert wait_for(lambda: as_anna(ts1, "cat", note) == text), desktop.log()
 
 
 def test_a_user_outside_the_group_is_refused(ts1, people, tmp_path):
     before = refusals(ts1)
-    with rdp.Desktop(str(tmp_path), ts1.port(RDP), "bernd", people["user.bernd"]) as desktop:
+    with rdp.Desktop(str(tmp_path), ts1.port(RDP), "bernd", people["bernd"]) as desktop:
         refused = wait_for(lambda: refusals(ts1) > before)
-        assert refused, (ts1.run("/bin/tail", "-n20", LOG).out, desktop.log(), desktop.screenshot("not-refused.png"))
+        assert refused, (ts1.run("/bin/tail", "-n20", LOG), desktop.log(), desktop.screenshot("not-refused.png"))
         assert not programs(ts1, "bernd")
         assert desktop.colours() < MANY_COLOURS

@@ -1,19 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The paths and helpers that the lab's tests share with their fixtures."""
 
-import contextlib
-import json
 import os
 import re
 import time
-from collections.abc import Iterator
 from typing import Any
 
-import pytest
-
-from richtfest_lab.errors import LabMissing
 from richtfest_lab.faults.powered import QEMU
-from richtfest_lab.guests import caddy, recipe_lab
 from richtfest_lab.vm.machine import Machine
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
@@ -79,45 +72,6 @@ class Lab:
             if dead:
                 return f"{machine.spec.name}: {dead.group(0)}\n{machine.console.tail()}"
         return None
-
-
-def artefacts_of_images(recipe: str) -> Any:
-    """The artefacts in the manifest beside the ISO, if the recipe's image is that ISO's; else none."""
-    image, manifest = os.path.join(IMAGES or "", f"{recipe}.qcow2"), f"{ISO}.json"
-    if not os.path.exists(image) or not os.path.exists(manifest):
-        return []
-    with open(manifest, encoding="utf-8") as file:
-        known = json.load(file)
-    of_iso = any(payload["path"] == f"/guests/{recipe}.qcow2" and payload["size"] == os.path.getsize(image)
-                 for payload in known["payloads"])
-    return known["artefacts"] if of_iso else []
-
-
-def lacking_artefacts(program: str, recipe: str) -> Any:
-    """What the recipe needs, Debian does not carry, and is not here: names; [] where the recipe is whole."""
-    if IMAGES:
-        return recipe_lab.missing(artefacts_of_images(recipe), recipe)
-    return recipe_lab.lacking_artefacts(program, recipe)
-
-
-@contextlib.contextmanager
-def published(house: Any, name: str) -> Iterator[Any]:
-    """One of its guests, healthy and reached by its published name."""
-    try:
-        caddy.program()
-    except LabMissing as missing:
-        pytest.skip(str(missing))
-    with alone(house, name) as guest:
-        yield guest
-
-
-@contextlib.contextmanager
-def alone(house: Any, name: str) -> Iterator[Any]:
-    """One of its guests, healthy. It is powered off at the end, even if it never came up."""
-    try:
-        yield house.up(name)
-    finally:
-        house.down(name)
 
 
 def picture_path(folder: str, name: str) -> str:
