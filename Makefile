@@ -52,8 +52,15 @@ run: deps
 
 ## make tour      the whole sample customer in containers, for hosts without nested KVM
 tour: deps
-	$(MAKE) $(PARALLEL) $(PROGRAM)
+	@$(PYTHON) -m demo.tour running || $(MAKE) customer-images
 	$(PYTHON) -m demo.tour start
+
+# Fills the cache, from which the tour and the rehearsal take the node's root and the guests' images.
+CUSTOMER_RECIPES := active-directory,tryton,terminal-server,nextcloud,file-server,password-portal
+customer-images: test-iso
+	copies=$$(PYTHONPATH=tests/lab $(PYTHON) -m richtfest_lab.inputs.copies) && $(MAKE) iso IMAGE_OPTIONS="$$copies" \
+	  GUESTS_ONLY=$(BUILD)/customer-images RECIPE=$(CUSTOMER_RECIPES)$(MORE_RECIPES) REFRESH=0
+	rm -r $(BUILD)/customer-images
 
 ## make stop      ends that server and the tour
 stop:
@@ -106,8 +113,7 @@ pools: test-iso
 ##                 RF_ARTEFACTS=DIR)
 rehearsal: deps
 	@tests/deps.sh tests/lab/long-packages.txt
-	copies=$$(PYTHONPATH=tests/lab $(PYTHON) -m richtfest_lab.inputs.copies) && $(MAKE) iso IMAGE_OPTIONS="$$copies" \
-	  ISO=$(BUILD)/rehearsal.iso RECIPE=active-directory,tryton,terminal-server,file-server,password-portal
+	$(MAKE) customer-images MORE_RECIPES=,containers,swarm
 	$(PYTHON) -m pytest -v -rs -p no:cacheprovider --durations=0 $(if $(CHAPTER),-k '$(CHAPTER)') \
 	  tests/lab/test_rehearsal.py
 
@@ -135,10 +141,11 @@ lab: deps
 	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider --resume tests/lab
 
-## make release-iso   the ISOs of earlier releases, from git history; the upgrade tests need them (RELEASE=COMMIT: only one)
+## make release-iso   the earlier releases that the upgrade tests need, from git history (RELEASE=COMMIT: that ISO)
 release-iso:
-	set -e; for release in $(or $(RELEASE),$(notdir $(wildcard tests/compat/releases/*))); do \
+	set -e; for release in $(or $(RELEASE),f919ad0 cb1405d8); do \
 	  tests/compat/build_release.sh $$release iso RECIPE=debian; done
+	$(if $(RELEASE),,tests/compat/build_release.sh da8cf7a7 $(filter -j%,$(PARALLEL)) all)
 
 ## make recipe-lab RECIPE=NAME   that recipe's image in QEMU with its seed, without a node; its directory beside it (PROFILE= GUEST= RECIPES=DIR KEEP=1)
 recipe-lab: $(PROGRAM)
@@ -295,7 +302,7 @@ unit-programs: $(UNIT_TESTS)
 clean:
 	rm -rf $(BUILD)
 
-.PHONY: FORCE deb install-program install-workstation install-node-manual install-help
+.PHONY: customer-images FORCE deb install-program install-workstation install-node-manual install-help
 .PHONY: machine failover pools rehearsal run-cluster tour check test-iso test-images unit-programs lab-slow release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help

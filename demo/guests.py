@@ -17,6 +17,7 @@ PROFILES = Path(__file__).resolve().parents[1] / "profiles"
 SMALL_DISK = "12 GB"  # the largest minimum of the sample's recipes; growing a file system is slow under emulation
 APPS_MEMORY = {"dc1": "2 GB", "crm": "2 GB", "cloud": "3 GB"}
 DEFAULT_OVERCOMMIT = 4
+TOUR = "`make tour` shows the whole sample customer in containers, without KVM"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,6 +40,11 @@ class Choice:
     size: str | None  # a key of SIZES, or None for the user's own profile
     path: str
     explanation: str
+
+    @property
+    def partial(self) -> bool:
+        """Whether guests of the sample customer are left out."""
+        return self.size not in (None, "all")
 
 
 def emulated() -> bool:
@@ -78,7 +84,7 @@ def choose() -> Choice:
     offers = [f"; RUN_GUESTS={other} installs {SIZES[other].title} (for hosts with {SIZES[other].host_gib} GiB)"
               for other in reversed(larger)]
     slow = "; both are very slow without KVM" if len(larger) > 1 and emulated() else ""
-    explanation = f"{SIZES[name].title}, because {reason}{''.join(offers)}{slow}"
+    explanation = f"{SIZES[name].title}, because {reason}{''.join(offers)}{slow}{f'. {TOUR}' * bool(larger)}"
     return Choice(name, str(PROFILES / SIZES[name].profile), explanation)
 
 

@@ -269,6 +269,7 @@ def power_on():
     state = {"since": time.time(), "web_port": port, "ssh": spec.forwards[22], "cockpit": spec.forwards[9090],
              "user": text.get("node.admins.0.name"), "kept": keep, "clock_factor": spec.clock_factor,
              "https": spec.forwards[443], "longest": LONGEST * max(1, len(guests.guests_of(text)))}
+    state["partial"] = not keep and guests.choose().partial
     state["web"] = start_web(port)
     try:
         state["qemu"] = background.identity(launch(spec, SITE.path("machine"), outlive=True).pid)
@@ -390,6 +391,8 @@ def tell_success(state, ended):
     print(access.row("stop", "make stop"))
     for line in application_lines(state, key):
         print(line)
+    if state.get("partial"):
+        print(f"\nThis server lacks some of the sample's guests. {guests.TOUR}.")
     print()
     return 0 if status.returncode == 0 else FAILED
 

@@ -24,14 +24,14 @@ def copy_both_ways(one: socket.socket, other: socket.socket) -> None:
 
 
 @contextlib.contextmanager
-def relay(network: str, address: str, port: int) -> Iterator[int]:
-    """Yields the local port."""
+def relay(network: str, address: str, port: int, local: int = 0) -> Iterator[int]:
+    """Yields the local port, which is a free one unless `local` names it."""
     class Handler(socketserver.BaseRequestHandler):
         def handle(self) -> None:
             with contextlib.suppress(OSError), in_network(network), socket.create_connection((address, port)) as far:
                 copy_both_ways(self.request, far)
 
-    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
+    with socketserver.ThreadingTCPServer(("127.0.0.1", local), Handler) as server:
         server.daemon_threads = True
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
