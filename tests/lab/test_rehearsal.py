@@ -317,17 +317,23 @@ def test_a_person_is_hired_renamed_and_retired_and_her_namesake_starts_empty(nod
 def test_the_timer_backs_everything_up(node, backed_up):
     jobs = {job["id"] for job in node.status()["backup"]["jobs"]}
     assert jobs >= {"backup-node", *(f"backup/{name}" for name in node.guests)}
+    for name in node.guests:
+        assert "guest-fsfreeze called" in node.in_guest(name, "journalctl", "--unit=qemu-guest-agent").stdout
     assert_healthy(node)
 
 
 def test_the_timer_boots_and_probes_the_backups(node, backed_up):
-    profile = node.path(f"{STATE}/profile.yaml")
+    """Each test boots a copy of the controller too, so those of the desktop and the portal are not due."""
+    tested, profile, now = ["dc1", "files", *SENDERS], node.path(f"{STATE}/profile.yaml"), int(time.time())
+    for name in node.guests.keys() - tested:
+        node.path(f"{STATE}/backup/jobs/backup-test.{name}.json").write_text(
+            json.dumps({"since": now, "skipped": {"time": now}}))
     before = profile.read_text()
     profile.write_text(before.replace(BACKUP, BACKUP.replace("never", "weekly")))
     run_backup_timer(node)
     jobs = {job["id"]: job for job in node.status()["backup"]["jobs"]}
     profile.write_text(before)  # otherwise the tests are repeated when a later chapter deletes their backups
-    assert all("success" in jobs[f"backup-test/{name}"] for name in GUESTS), jobs
+    assert all("success" in jobs[f"backup-test/{name}"] for name in tested), jobs
     assert all("login of a user" in jobs[f"backup-test/{name}"]["success"]["probes"] for name in SENDERS)
     assert set(node.virsh("list", "--all", "--name").split()) == set(GUESTS)
     assert_healthy(node)

@@ -21,10 +21,10 @@ HALT = b"\xf4" * 65536
 
 
 def native_name(argv: list[str]) -> str | None:
-    """A copy such as crm.trial or crm.restore-test runs like its guest."""
+    """A trial, its controller and a restore test run like their guest."""
     if "-name" not in argv or not (found := re.match(r"guest=([^,]+)", argv[argv.index("-name") + 1])):
         return None
-    return found[1] if (NATIVE / found[1].partition(".")[0]).exists() else None
+    return found[1] if (NATIVE / re.sub(r"\.(trial|dc|restore-test)$", "", found[1])).exists() else None
 
 
 class Hardware:
