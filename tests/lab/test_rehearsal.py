@@ -533,6 +533,8 @@ def test_users_find_their_data_after_a_reboot(node, office, party, letter, phone
     print(node.run("richtfest", "reboot", check=False).stdout)
     assert node.follow_reboot(900)
     node.wait_applied()
+    for name in node.guests:
+        assert "Reached target poweroff.target" in node.in_guest(name, "journalctl", "--boot=-1", "--lines=50").stdout
     assert PARTY in office.parties("anna")
     if phones:
         assert_lost_shared_items(office, phones)

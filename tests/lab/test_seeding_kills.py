@@ -51,14 +51,14 @@ def apply(node, kill_at=""):
 def picture(node, guest):
     """All that a seeding leaves, but what is random in it."""
     script = (
-        f"virsh dumpxml --inactive {guest}; virsh dominfo {guest} | grep -E ^Auto.*; "
+        f"virsh dumpxml --inactive {guest} | grep -v genid; virsh dominfo {guest} | grep -E ^Auto.*; "
         f"cd /var/lib/richtfest/guests/{guest}; "
         "find . -type f -not -name probes.json -not -name outage -not -name logins -printf \"%p %m %U %G\\n\" | sort; "
         "cat settled.json generated.json grown; "
         "ls -A /var/lib/libvirt/images; ls -A /var/lib/richtfest/handover; ls -A /run/richtfest-seeds"
     )
     inside = ["/etc/cloud/cloud-init.disabled", "/var/lib/cloud/instance"]
-    return (node.run("sh", "-c", script).stdout,
+    return (*node.run("sh", "-c", script).stdout.splitlines(),
             [node.in_guest(guest, "/usr/bin/test", "-e", path, check=False).returncode for path in inside])
 
 
@@ -73,7 +73,8 @@ def test_a_killed_seeding_converges(node):
         for step in steps:
             for point in POINTS:
                 assert apply(node, f"{step}:{point}")[0] == KILLED, (step, point)
-        assert apply(node)[0] == 0 and picture(node, guest) == wanted
+        assert apply(node)[0] == 0
+        assert picture(node, guest) == wanted
         status, done = apply(node)
         assert status == 0 and not {step for step in done if not step.startswith("health/")}
 
@@ -86,9 +87,8 @@ def test_a_guest_whose_power_goes_in_its_first_boot(node):
     node.configure(f"guests: {json.dumps([PLAIN])}")
     with ThreadPoolExecutor(1) as beside:
         run = beside.submit(apply, node)
-        wait_for(described, "cloud-init", pause=0.01)
-        node.virsh("destroy", "box")
-        node.virsh("start", "box")
+        wait_for(described, "cloud-init", pause=0.05)
+        node.virsh("reset", "box")
         assert run.result()[0] == 0
     for path in ("/etc/ssh/ssh_host_ed25519_key", "/home/anna/.ssh/authorized_keys"):
         node.in_guest("box", "/usr/bin/test", "-s", path)

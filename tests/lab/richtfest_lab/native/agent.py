@@ -8,6 +8,8 @@ import socket
 import time
 from collections.abc import Callable
 
+SET_TIME = b'{"execute":"guest-set-time"'  # the guest has the host's time already, and must not set it
+
 
 def relay_port(listener: socket.socket, agent: socket.socket) -> None:
     """Until the agent ends. As on a serial port, the agent does not notice that libvirt reconnects."""
@@ -18,6 +20,9 @@ def relay_port(listener: socket.socket, agent: socket.socket) -> None:
             if source is listener:
                 clients.append(stack.enter_context(listener.accept()[0]))
             elif data := source.recv(1 << 17):
+                if source is not agent and data.startswith(SET_TIME):
+                    source.sendall(b'{"return": {}}\n')
+                    continue
                 for target in clients if source is agent else [agent]:
                     target.sendall(data)
             elif source is agent:

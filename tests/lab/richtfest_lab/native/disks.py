@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A native guest's disks: loop devices on the files that its QEMU exports, and the seed as a directory."""
+"""A native guest's disks: loop devices on the files of exports.py, and the seed as a directory."""
 
 import contextlib
 import errno

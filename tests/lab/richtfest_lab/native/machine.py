@@ -28,9 +28,10 @@ NSPAWN = ("systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--consol
 
 
 def scope(unit: str, devices: list[str]) -> list[str]:
-    """Without default dependencies, the node's shutdown leaves the guest to libvirt."""
+    """Ordered like libvirt's own scope of a guest, so that the node's shutdown first lets libvirt shut it down."""
     allowed = [f"DeviceAllow={device} rwm" for device in (*devices, "/dev/fuse", "/dev/net/tun", "char-pts")]
-    properties = ["Delegate=yes", "DefaultDependencies=no", "DevicePolicy=closed", *allowed]
+    properties = ["Delegate=yes", "After=libvirtd.service", "Before=virt-guest-shutdown.target",
+                  "DevicePolicy=closed", *allowed]
     return ["systemd-run", "--quiet", "--scope", "--collect", "--slice=-.slice", f"--unit={unit}",
             *(f"--property={one}" for one in properties)]
 

@@ -9,14 +9,15 @@ import select
 import socket
 import threading
 import time
-from collections.abc import Callable
 
+from richtfest_lab.native.control import Control
+from richtfest_lab.native.exports import Exports
 from richtfest_lab.native.machine import Machine
 
 
 class MonitorProxy:
-    def __init__(self, path: pathlib.Path, machine: Machine, complete_unplug: Callable[[], None]) -> None:
-        self._path, self._machine, self._complete_unplug = path, machine, complete_unplug
+    def __init__(self, path: pathlib.Path, machine: Machine, exports: Exports, control: Control) -> None:
+        self._path, self._machine, self._exports, self._control = path, machine, exports, control
         self._libvirt: socket.socket | None = None
         self._commands: dict[str, str] = {}  # those without a reply, by ID
         self._agent_open, self._sending = False, threading.Lock()
@@ -40,6 +41,12 @@ class MonitorProxy:
             self._send({"id": request["id"], "error": {
                 "class": "GenericError", "desc": "the memory of a native guest cannot be saved or migrated"}})
             return False
+        if command in ("nbd-server-start", "nbd-server-stop"):
+            self._exports.stop_sharing()
+            if "arguments" in request:
+                self._exports.share_server(request["arguments"]["addr"]["data"]["path"])
+            self._send({"id": request["id"], "return": {}})
+            return False
         if command == "stop":  # before a snapshot, which has no page cache
             self._machine.pause()
             self._machine.flush()
@@ -54,8 +61,8 @@ class MonitorProxy:
             if device["label"] == "charchannel0":
                 device["frontend-open"] = self._agent_open
         self._send(message)
-        if command == "device_del":
-            self._complete_unplug()
+        if command == "device_del":  # no guest kernel confirms it, but a reset completes it
+            self._control.call("system_reset")
 
     def _relay(self, libvirt: socket.socket, qemu: socket.socket) -> None:
         rest, descriptors = {libvirt: b"", qemu: b""}, []
@@ -78,7 +85,8 @@ class MonitorProxy:
         """A restarted libvirt connects again."""
         listener.setblocking(True)
         while True:
-            with listener.accept()[0] as libvirt, socket.socket(socket.AF_UNIX) as qemu, contextlib.suppress(OSError):
+            with (listener.accept()[0] as libvirt, socket.socket(socket.AF_UNIX) as qemu,
+                  contextlib.suppress(OSError, EOFError)):
                 qemu.connect(str(self._path))
                 self._libvirt = libvirt
                 self._relay(libvirt, qemu)

@@ -24,7 +24,7 @@ def native_name(argv: list[str]) -> str | None:
     """A trial, its controller and a restore test run like their guest."""
     if "-name" not in argv or not (found := re.match(r"guest=([^,]+)", argv[argv.index("-name") + 1])):
         return None
-    return found[1] if (NATIVE / re.sub(r"\.(trial|dc|restore-test)$", "", found[1])).exists() else None
+    return found[1] if (NATIVE / re.sub(r"\.(trial|trial\.dc|restore-test)$", "", found[1])).exists() else None
 
 
 class Hardware:
@@ -40,7 +40,7 @@ class Hardware:
         self._nodes: dict[str, dict] = {}
         self._taps: dict[str, list[int]] = {}
         takers = {"-chardev": self._chardev, "-netdev": self._netdev, "-blockdev": self._blockdev,
-                  "-device": self._device, "-sandbox": lambda _: "off"}  # the sandbox forbids the FUSE mounts
+                  "-device": self._device}
         for place, (option, value) in enumerate(zip(argv, argv[1:], strict=False), 1):
             if option in takers:
                 self.argv[place] = takers[option](value)

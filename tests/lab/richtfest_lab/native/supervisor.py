@@ -1,62 +1,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps a native guest in the state of its QEMU: running, paused or off. It has a QMP monitor of its own for that."""
+"""Keeps a native guest in the state of its QEMU: running, paused or off."""
 
-import json
 import os
 import shutil
 import signal
 import socket
 import traceback
-from collections.abc import Iterator
 from typing import Any, NoReturn
 
 from richtfest_lab.native.agent import relay_agent
+from richtfest_lab.native.control import Control
+from richtfest_lab.native.exports import Exports
 from richtfest_lab.native.machine import Machine
 from richtfest_lab.native.monitor import MonitorProxy
 from richtfest_lab.native.threads import background
 
 
-class Control:
-    """Only one thread reads."""
-
-    def __init__(self, connection: socket.socket) -> None:
-        self._connection, self._lines, self._events = connection, connection.makefile("rb"), []
-
-    def send(self, command: str, **arguments: object) -> None:
-        """Its reply is ignored."""
-        self._connection.sendall(json.dumps({"execute": command, "arguments": arguments, "id": command}).encode())
-
-    def _read(self) -> dict:
-        if not (line := self._lines.readline()):
-            raise EOFError
-        return json.loads(line)
-
-    def call(self, command: str, **arguments: object) -> None:
-        self.send(command, **arguments)
-        while (message := self._read()).get("id") != command:
-            self._events.append(message.get("event"))
-        if "error" in message:
-            raise RuntimeError(f"{command}: {message['error']['desc']}")
-
-    def events(self) -> Iterator[str | None]:
-        while True:
-            yield self._events.pop(0) if self._events else self._read().get("event")
-
-
-def export_disks(hardware: Any, control: Control) -> None:
-    """As exports of this QEMU, so that its bitmaps and block jobs see every write."""
-    for disk in hardware.disks:
-        path = hardware.folder / disk["id"]
-        path.touch()
-        control.call("block-export-add", type="fuse", id=f"native-{disk['id']}", writable=True, mountpoint=str(path),
-                     **{"node-name": disk["drive"], "allow-other": "off"})
-
-
-def follow(hardware: Any, control: Control, machine: Machine) -> None:
+def follow(control: Control, exports: Exports, machine: Machine) -> None:
     """The guest boots at the first resume, because a snapshot is loaded before that."""
     for event in control.events():
         if event == "RESUME" and not machine.started:
-            export_disks(hardware, control)
+            exports.mount()
             machine.power_on()
         elif event == "RESUME":
             machine.resume()
@@ -78,20 +42,20 @@ def supervise(hardware: Any, connection: socket.socket) -> NoReturn:
     for descriptor in hardware.descriptors():
         os.set_inheritable(descriptor, False)
     machine = Machine(hardware, lambda: proxy.event("SHUTDOWN", guest=True, reason="guest-shutdown"), fail)
-    # No guest kernel confirms the removal of a device, but a reset completes it.
-    proxy = MonitorProxy(hardware.folder / "monitor", machine, lambda: control.send("system_reset"))
+    exports = Exports(hardware, control)
+    proxy = MonitorProxy(hardware.folder / "monitor", machine, exports, control)
     try:
         control.call("qmp_capabilities")
+        exports.listen()
         background(fail, proxy.serve, hardware.sockets["charmonitor"])
         background(fail, relay_agent, hardware.sockets["charchannel0"], machine.agent_socket, proxy.set_agent_open)
-        follow(hardware, control, machine)
-    except (EOFError, ConnectionError):
+        follow(control, exports, machine)
+    except EOFError:
         pass
     except Exception:
         fail()
     finally:
         machine.cut_power()
-        for disk in hardware.disks:
-            os.spawnlp(os.P_WAIT, "umount", "umount", "--quiet", "--lazy", "-c", str(hardware.folder / disk["id"]))
+        exports.unmount()
         shutil.rmtree(hardware.folder, ignore_errors=True)
         os._exit(0)
