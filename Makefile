@@ -65,7 +65,6 @@ customer-images: test-iso
 ## make stop      ends that server and the tour
 stop:
 	$(PYTHON) -m demo.tour stop
-	$(PYTHON) -m demo.run stop
 
 ## make run-cluster   installs two nodes in QEMU, joins them and moves a running guest between them
 run-cluster: deps

@@ -2,13 +2,15 @@
 """The whole sample customer with native guests, on a node in a container: `make tour`.
 
     python3 -m demo.tour start     starts it, or shows the one that runs; ends with the URLs and a login
-    python3 -m demo.tour stop      ends it and deletes its data
+    python3 -m demo.tour stop      ends it and deletes its data; also ends the server of `make run`
     python3 -m demo.tour running   exit status 0 if it runs, otherwise 1
 
 RUN_GUESTS=apps starts only the domain controller, the CRM and Nextcloud.
 """
 
+import contextlib
 import datetime
+import fcntl
 import json
 import os
 import pathlib
@@ -16,6 +18,7 @@ import shutil
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from demo import access, guests, run
@@ -26,13 +29,13 @@ from richtfest_lab.errors import LabError, LabMissing
 from richtfest_lab.guests.recipe_lab import lacking_artefacts
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.inputs.profile import Profile
-from richtfest_lab.nodes.reports import is_news, passwords_in, run_ends
+from richtfest_lab.nodes.reports import is_news, run_ends
 
 SITE = Site(f"{run.SITE.folder}-tour")
 NODE = pathlib.Path(SITE.path("node"))
 STATE = NODE / "upper/var/lib/richtfest"
 ADMIN, ADMIN_FILE = "jiku", "admins/jiku.age"
-LONGEST, STATUS_SECONDS, STOP_SECONDS = 1800, 300, 120
+STOP_SECONDS = 120
 CLIENTS = {"ts1": ("desktop", "127.0.0.1:{} in any RDP client"),
            "files": ("drives", "smb://127.0.0.1:{}/Office in a file manager, with the domain AD")}
 MEMORY, DISK = 4 << 30, 10 * 10**9
@@ -57,6 +60,11 @@ def launch() -> dict[str, Any]:
     from richtfest_lab.benches.container import own_cgroup
     from richtfest_lab.nodes.customer import RECIPES
 
+    if os.path.exists(SITE.folder):
+        raise LabError(f"an earlier tour has ended, and left its data in {run.short(SITE.folder)}; `make stop` deletes "
+                       "that, and `make tour` then starts a new one")
+    if os.environ.get("RUN_PROFILE"):
+        raise LabError("the tour shows only the sample customer; unset RUN_PROFILE")
     check_host()
     size = os.environ.get("RUN_GUESTS") or "all"
     if not (wanted := {"all": list(RECIPES), "apps": list(guests.APPS_MEMORY)}.get(size)):
@@ -64,7 +72,6 @@ def launch() -> dict[str, Any]:
     program, cgroup = run.build_file("richtfest", "RF_PROGRAM"), own_cgroup()
     lacking = lacking_artefacts(program, "nextcloud")
     names = [name for name in wanted if name != "cloud" or not lacking]
-    remove()
     os.makedirs(SITE.folder, mode=0o700)
     with open(SITE.path("tour.log"), "wb") as log:
         server = subprocess.Popen([sys.executable, "-m", "demo.tour", "serve", program, *names], cwd=run.ROOT,
@@ -75,21 +82,23 @@ def launch() -> dict[str, Any]:
 
 
 def follow(state: dict[str, Any]) -> dict[str, Any] | None:
-    """Shows the steps of the node's first run, and returns its last event. None if the node has ended."""
-    view, offset, first = View(state["since"]), 0, None
+    """Shows the node's steps until a run has succeeded, or the newest one has failed. The node repeats a run that
+    fails. Returns that run's last event, or None if the node has ended."""
+    view, offset, newest, failure = View(state["since"]), 0, None, None
     try:
         while running():
             events, offset = SITE.read_events(offset)
             for event in events:
                 if event.get("step") and not is_news(event):
-                    first = first or event["run"]
-                if event.get("run") == first and run_ends(event):
-                    return event
-                if event.get("run") == first and event.get("step"):
+                    newest, failure = event["run"], None
                     view.event(event, event_time(event))
-            if time.time() - state["since"] > LONGEST and not events:
-                return {"state": "failed", "message": f"it is not ready after {LONGEST // 60} minutes"}
-            view.tick("Waiting for the node's next step" if first else "Starting the node")
+                elif event.get("run") == newest and run_ends(event):
+                    if event["state"] == "done":
+                        return event
+                    failure = event
+            if failure:
+                return failure
+            view.tick("Waiting for the node's next step" if newest else "Starting the node")
             time.sleep(0.3)
         return None
     finally:
@@ -100,14 +109,16 @@ def event_time(event: dict[str, Any]) -> float:
     return datetime.datetime.fromisoformat(event["time"]).timestamp()
 
 
-def guest_health(key: Key, port: int) -> list[dict[str, Any]]:
-    """Probes the guests now."""
-    done = key.ssh(port, "sudo -k -S -p '' richtfest status --json", user=ADMIN, check=False, timeout=STATUS_SECONDS,
-                   input=passwords_in(key.decrypt(handover(ADMIN_FILE).read_text(encoding="ascii")))[0] + "\n")
+def guest_health(pid: int) -> list[dict[str, Any]]:
+    """Probes the guests now. As root, because the user may have changed the admin's password."""
+    done = subprocess.run(["nsenter", f"--target={pid}", "--mount", "--uts", "--ipc", "--net", "--pid", "env", "-i",
+                           "PATH=/usr/sbin:/usr/bin", "richtfest", "status", "--json"], capture_output=True, text=True,
+                          check=False)
     try:
         return list(json.loads(done.stdout)["guests"]["guests"])
-    except (ValueError, KeyError) as error:
-        raise LabError(f"cannot read the node's status over SSH: {done.stderr.strip()}") from error
+    except (ValueError, KeyError):
+        print(f"Cannot read the node's status: {done.stderr.strip()}")
+        return []
 
 
 def handover(name: str) -> pathlib.Path:
@@ -137,9 +148,11 @@ def application_lines(state: dict[str, Any], key: Key, ports: dict[str, int]) ->
 
 
 def tell_result(state: dict[str, Any], ended: float) -> int:
-    key, ports = Key(str(NODE)), json.loads(pathlib.Path(SITE.path("ports.json")).read_text(encoding="ascii"))
+    key, node = Key(str(NODE)), json.loads(pathlib.Path(SITE.path("node.json")).read_text(encoding="ascii"))
+    ports = node["ports"]
+    key.ssh(ports["ssh"], "true", user=ADMIN, check=False)  # records the host key for the printed command
     print("\nChecking the guests.", flush=True)
-    health = guest_health(key, ports["ssh"])
+    health = guest_health(node["pid"])
     healthy = bool(health) and all(guest["healthy"] for guest in health)
     print(f"\nThe tour was ready after {clock(ended - state['since'])} minutes.\n" if healthy else
           "\nThe tour runs, but not every guest is healthy.\n")
@@ -153,40 +166,56 @@ def tell_result(state: dict[str, Any], ended: float) -> int:
     return 0 if healthy else run.FAILED
 
 
+@contextlib.contextmanager
+def locked() -> Iterator[None]:
+    """Excludes another start or stop. It locks a directory, so that no file stays."""
+    os.makedirs(parent := os.path.dirname(SITE.folder), exist_ok=True)
+    descriptor = os.open(parent, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(descriptor)
+
+
 def start() -> int:
-    state = running()
-    if state:
-        print("The tour runs already. `make stop` ends it.")
-    state = state or launch()
+    with locked():
+        if state := running():
+            print("The tour runs already, with the guests that it was started with. `make stop` ends it.")
+        state = state or launch()
     print("No installer runs: the node and its guests are containers on this host's kernel, without RAID.", flush=True)
     last = follow(state)
     if last is None:
         reason = pathlib.Path(SITE.path("tour.log")).read_text(encoding="utf-8").strip()
-        raise LabError(f"the node has ended: {reason or 'it was powered off'}\n`make tour` starts a new one.")
+        raise LabError(f"the node has ended: {reason or 'it was powered off'}\n`make stop` deletes its data.")
     if last["state"] == "failed":
         raise LabError(f"provisioning failed: {last.get('message')}\nThe node's reports are in "
-                       f"{run.short(SITE.events)}. `make stop` and then `make tour` start again.")
+                       f"{run.short(SITE.events)}. It tries again, which `make tour` shows; `make stop` ends it.")
     return tell_result(state, event_time(last))
 
 
-def remove() -> bool:
-    """Returns whether there was a tour."""
-    if not os.path.exists(SITE.folder):
-        return False
+def remove() -> None:
     if state := SITE.load():
         from demo.tour_node import remove_leftovers
         background.end(state["server"], STOP_SECONDS)
         remove_leftovers(state["server"]["pid"], state["cgroup"])
     shutil.rmtree(SITE.folder)
-    return True
 
 
 def stop() -> int:
-    if os.path.exists(SITE.folder) and os.geteuid():
+    """Also the server of `make run`."""
+    if not os.path.exists(SITE.folder):
+        return int(run.stop())
+    if os.geteuid():
         raise LabMissing("stopping the tour needs root; run 'sudo make stop'")
-    if remove():
+    if os.environ.get("RUN_KEEP"):
+        print("The tour is left as it is, because stopping it deletes its data. Unset RUN_KEEP to do that.")
+    else:
+        with locked():
+            remove()
         print("The tour is stopped, and its data is deleted.")
-    return 0
+    state = run.SITE.load() or {}
+    return int(run.stop()) if any(background.runs(state.get(who)) for who in ("qemu", "web")) else 0
 
 
 def serve(program: str, names: list[str]) -> int:
@@ -203,7 +232,8 @@ def main(arguments: list[str]) -> int:
         if command := commands.get(" ".join(arguments)):
             return command()
     except KeyboardInterrupt:
-        print("\nThe tour continues in the background: `make tour` shows it again, and `make stop` ends it.")
+        if running():
+            print("\nThe tour continues in the background: `make tour` shows it again, and `make stop` ends it.")
         return run.INTERRUPTED
     except (LabMissing, LabError) as error:
         print(f"tour: {error}", file=sys.stderr)

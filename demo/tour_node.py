@@ -52,7 +52,7 @@ def forward_ports(node: TourNode, stack: contextlib.ExitStack) -> dict[str, int]
 
 
 def serve(site: Site, program: str, guests: list[str]) -> None:
-    """Until SIGTERM, or until the node is powered off. ports.json appears once the node has started."""
+    """Until SIGTERM, or until the node is powered off. node.json appears once the node has started."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     with contextlib.ExitStack() as stack:
         node = stack.enter_context(contextlib.closing(TourNode(pathlib.Path(site.folder), program, guests)))
@@ -61,11 +61,12 @@ def serve(site: Site, program: str, guests: list[str]) -> None:
         node.add_guests(program)
         os.symlink(node.stored(f"{STATE}/events.jsonl"), site.events)
         ports = forward_ports(node, stack)
-        node.start()
-        pathlib.Path(site.path("ports.new")).write_text(json.dumps(ports), encoding="ascii")
-        os.replace(site.path("ports.new"), site.path("ports.json"))
-        while node.wait_off(None):
+        rebooting = True
+        while rebooting:
             node.start()
+            pathlib.Path(site.path("node.new")).write_text(json.dumps({"pid": node.pid, "ports": ports}), "ascii")
+            os.replace(site.path("node.new"), site.path("node.json"))
+            rebooting = node.wait_off(None)
 
 
 def remove_leftovers(pid: int, parent_cgroup: str) -> None:

@@ -85,7 +85,7 @@ def build(source, cache, output, *options, steps=False):
 def changed_source(folder):
     """A copy of the sources in which one line of the program differs."""
     copy = pathlib.Path(folder) / "source"
-    shutil.copytree(TOP, copy, symlinks=True, ignore=shutil.ignore_patterns("build", ".git", "run"))
+    shutil.copytree(TOP, copy, symlinks=True, ignore=shutil.ignore_patterns("build", ".git", "run", "run-tour"))
     with open(copy / "installer/cli/say.c", "a", encoding="utf-8") as file:
         file.write(f'\nextern const char rf_bench[];\nconst char rf_bench[] = "{time.time()}";\n')
     return copy

@@ -22,10 +22,10 @@ pytestmark = pytest.mark.core
 FOLDER = pathlib.Path(LOGS, "demo-tour")
 
 
-def tour(command, guests="apps"):
+def tour(command, **variables):
     return subprocess.run([sys.executable, "-m", "demo.tour", command], cwd=host.TOP, text=True, timeout=1800,
-                          env=os.environ | {"RUN_DIR": f"{LOGS}/demo", "RUN_GUESTS": guests}, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, check=False)
+                          env=os.environ | {"RUN_DIR": f"{LOGS}/demo", "RUN_GUESTS": "apps"} | variables,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
 
 
 def shell(line, given=""):
@@ -75,7 +75,13 @@ def test_the_admin_logs_in_to_the_node_and_its_page(printed):
     assert "csrf-token" in shell(login, f'user = "jiku:{password}"')
 
 
-def test_a_second_start_shows_the_same_tour(printed):
+def test_a_second_start_shows_the_same_tour_whatever_came_before(printed):
+    """The admin has another password, a first run has failed, and `make stop` was told to keep the disks."""
+    password = shell(rows(printed, "password")[0]).split()[-1]
+    shell(f"{rows(printed, 'SSH')[0]} sudo -S chpasswd", f"{password}\njiku:another password\n")
+    events, failed = FOLDER / "events.jsonl", {"time": "2027-01-01T00:00:00Z", "run": "earlier", "state": "failed"}
+    events.write_text(f"{json.dumps(failed | {'step': 'health/crm'})}\n{json.dumps(failed)}\n{events.read_text()}")
+    assert "left as it is" in tour("stop", RUN_KEEP="1").stdout
     pid, again = server(), tour("start")
     assert again.returncode == tour("running").returncode == 0 and server() == pid
     assert again.stdout.partition("Administration")[2] == printed.partition("Administration")[2]
@@ -86,11 +92,12 @@ def test_stop_removes_a_tour_whose_process_was_killed(printed):
     assert len(in_the_kernel(pid)) == 3
     os.kill(pid, signal.SIGKILL)
     wait_for(lambda: tour("running").returncode == 1, "the end of the tour", 30)
+    assert "`make stop` deletes" in tour("start").stdout and FOLDER.exists()
     assert tour("stop").stdout == "The tour is stopped, and its data is deleted.\n"
     assert not in_the_kernel(pid) and not FOLDER.exists()
 
 
 def test_a_wrong_size_starts_nothing():
-    done = tour("start", "most")
+    done = tour("start", RUN_GUESTS="most")
     assert (done.returncode, done.stdout) == (3, "tour: RUN_GUESTS=most: the tour takes all or apps\n")
     assert not FOLDER.exists()

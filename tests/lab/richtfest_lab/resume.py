@@ -18,7 +18,7 @@ import pytest
 from richtfest_lab.faults.table import whole_lines
 from richtfest_lab.suite import ISO, LOGS, PROGRAM
 
-GENERATED_AT_TOP = {".git", "build", "run"}
+GENERATED_AT_TOP = {".git", "build", "run", "run-tour"}
 CACHES = {"__pycache__", ".pytest_cache", ".mypy_cache", ".ruff_cache"}
 # These select only where the output goes, and how much of it is kept.
 OUTPUT_VARIABLES = {"RF_LAB_LOGS", "RF_KEEP_DISKS", "RF_LAB_SLOT", "RF_MODEL_SHRINK"}

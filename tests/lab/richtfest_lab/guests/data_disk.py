@@ -11,9 +11,14 @@ import pytest
 from richtfest_lab.guests.container import output
 
 
+def has_btrfs() -> bool:
+    loaded = "btrfs" in pathlib.Path("/proc/filesystems").read_text()
+    return loaded or not subprocess.call(["sh", "-c", "modprobe btrfs"])
+
+
 def attach_disk(domain, guest, number, size):
     """A blank loop device, under its own name and that of a virtio disk."""
-    if "btrfs" not in pathlib.Path("/proc/filesystems").read_text() and subprocess.call(["sh", "-c", "modprobe btrfs"]):
+    if not has_btrfs():
         pytest.skip("the host's kernel lacks Btrfs")
     image = guest.folder / f"disk{number}.raw"
     with image.open("wb") as file:

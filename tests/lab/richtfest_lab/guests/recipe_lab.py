@@ -2,6 +2,7 @@
 """Recipes without a node: guests of a profile, each started from its recipe's image with its seed, on a network of their own. What the
 node does between them is done here: the directory comes first and enrols its members, then they start; probes say when each is healthy."""
 
+import contextlib
 import fcntl
 import json
 import os
@@ -89,12 +90,20 @@ def recipes_of(text, name):
     return {guests[one]["recipe"] for one in (name, guests[name].get("directory")) if one}
 
 
+@contextlib.contextmanager
+def taking_turns(cache):
+    """A second build would fail instead of waiting, and Copies.options() rewrites a directory that a build reads."""
+    os.makedirs(cache, exist_ok=True)
+    with open(f"{os.path.normpath(cache)}.lock", "w", encoding="ascii") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
 def build_images(program, folder, recipes, cache, source, copies=None):
     """The images of these recipes, from a folder of recipes; a second when the cache has them."""
     command = [program, "image", "build", "--guests-only", folder, "--recipe", ",".join(sorted(recipes)), "--cache", cache]
     command += ["--recipes", source, "--no-refresh"]  # a refresh deletes the cached root of running containers
-    with open(f"{os.path.normpath(cache)}.lock", "w", encoding="ascii") as lock:  # a second build would fail, not wait
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with taking_turns(cache):
         command += (copies or Copies()).options()
         done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode:
@@ -103,8 +112,9 @@ def build_images(program, folder, recipes, cache, source, copies=None):
 
 def lacking_artefacts(program, recipe):
     """What the recipe's image would be built without, because Debian does not carry it and it is not here: names."""
-    command = [program, "artefact", "list", "--json", "--cache", host.CACHE, *Copies().options()]
-    rows = json.loads(subprocess.run(command, cwd=host.TOP, capture_output=True, text=True, check=True).stdout)
+    with taking_turns(host.CACHE):
+        command = [program, "artefact", "list", "--json", "--cache", host.CACHE, *Copies().options()]
+        rows = json.loads(subprocess.run(command, cwd=host.TOP, capture_output=True, text=True, check=True).stdout)
     return missing(rows, recipe)
 
 

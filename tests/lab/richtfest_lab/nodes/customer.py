@@ -9,7 +9,8 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from richtfest_lab.benches.container import TOP, wait_for
-from richtfest_lab.errors import LabError
+from richtfest_lab.errors import LabError, LabMissing
+from richtfest_lab.guests.data_disk import has_btrfs
 from richtfest_lab.inputs.copies import Copies
 from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.native.bench import add_images, run_natively
@@ -61,6 +62,8 @@ class CustomerNode(ContainerNode):
 
     def add_guests(self, program: str) -> None:
         """Call it before the node starts."""
+        if "files" in self.guests and not has_btrfs():
+            raise LabMissing("the file server's data disk needs Btrfs in the host's kernel")
         run_natively(self, self.guests)
         add_images(self, program, self.guests.values())
 
