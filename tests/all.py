@@ -206,10 +206,12 @@ LAB_GROUPS = {
     "accounts": lab_files("existing_domain", "identity", "office"),
     "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
     "drives": lab_files("drives", "shares"),
+    "native": lab_files("native_guests", "tour"),
 }
 SEPARATE = [SMOKE, REHEARSAL, *(path for files in LAB_GROUPS.values() for path in files)]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
 CHECK = [("unit", unit), *cli_jobs(), pytest_job("compat", "tests/compat")]
+REQUIRED_IN_CI = {"smoke", "rehearsal"}
 ON_REQUEST = {"failover", "pools", "machine", "slow"}
 # Each queue is (jobs at a time, jobs), and all queues run at once. Three jobs keep two cores busy, because each also
 # waits; more would make timeouts fire. The longest jobs start first, and the short ones fill the end. The unit tests
@@ -239,6 +241,8 @@ def counted(name, work, out):
     except Exception as why:  # it must not be missing from the sum
         counts = Counts()
         counts.failed.append(f"{name}: {why!r}")
+    if os.environ.get("CI") and name in REQUIRED_IN_CI and counts.skipped:
+        counts.failed.append(f"{name}: CI must not skip it")
     counts.wall = time.monotonic() - started
     print(f"== {name}: {counts.passed} passed, {len(counts.failed)} failed, {len(counts.skipped)} skipped "
           f"({counts.wall:.0f} s, {counts.cpu:.0f} s CPU)", file=out, flush=True)
