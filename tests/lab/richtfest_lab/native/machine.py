@@ -23,7 +23,7 @@ MOUNT = 'mount -o noinit_itable,errors=remount-ro "$1" "$2"; shift 2; exec "$@"'
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "SYSTEMD_NSPAWN_LOCK": "0", "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network"}
 NSPAWN = ("systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--console=pipe", "--settings=no",
           "--resolv-conf=off", "--timezone=off", "--link-journal=no", "--capability=CAP_NET_ADMIN",
-          "--drop-capability=CAP_AUDIT_CONTROL,CAP_AUDIT_WRITE", "--system-call-filter=@keyring bpf",
+          "--drop-capability=CAP_AUDIT_CONTROL", "--system-call-filter=@keyring bpf",
           "--setenv=SYSTEMD_SYSFS_CHECK=0")  # or systemd would ignore the data disks in /etc/fstab
 
 
