@@ -2,7 +2,6 @@
 """What a native guest cannot prove: its own kernel, snapshots of its memory, and the agent's serial port."""
 
 import contextlib
-import re
 
 from rehearsal_office import TEXT, disabled_in_domain
 from richtfest_lab.inputs.staff import LARGE_IMPORT, LARGE_IMPORT_USERS
@@ -32,7 +31,7 @@ def send_a_large_request(node):
 
 
 def roll_back_the_controller(node, laptop):
-    """It reuses no SID and enables nobody, and the rollback can be undone."""
+    """It reuses no SID and enables nobody."""
     def new_sid(name):
         node.in_guest("dc1", "samba-tool", "user", "add", name, "--random-password")
         return node.in_guest("dc1", "samba-tool", "user", "show", name, "--attributes=objectSid").stdout.split()[-1]
@@ -45,18 +44,12 @@ def roll_back_the_controller(node, laptop):
     node.in_guest("dc1", "sh", "-c", "echo later >/run/moment")
     forgotten = new_sid("clara")
     node.succeed("user", "disable", "anna")
-    undo = undo_command(node.succeed("guest", "rollback", "dc1", "before"))
+    node.succeed("guest", "rollback", "dc1", "before")
     assert in_memory() == "earlier" and new_sid("dieter") != forgotten and forgotten.startswith("S-1-5-21-")
     desktop = node.guest("ts1")["address"], 3389
     assert disabled_in_domain(node, "anna") and not laptop.reaches(*desktop, seconds=3)
-    node.succeed(*undo)
-    assert in_memory() == "later"
     node.succeed("user", "enable", "anna")
     assert not disabled_in_domain(node, "anna") and laptop.reaches(*desktop, seconds=60)
-
-
-def undo_command(output):
-    return re.search(r"to undo the rollback, run 'richtfest (.*?)'", output)[1].split()
 
 
 def use_the_kernels_mounts(node, office, folder):

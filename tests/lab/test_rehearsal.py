@@ -8,13 +8,13 @@ import contextlib
 import dataclasses
 import json
 import pathlib
+import re
 import socket
 import time
 
 import pytest
 
-from rehearsal_emulated import (emulated, roll_back_the_controller, send_a_large_request, undo_command,
-                                use_the_kernels_mounts)
+from rehearsal_emulated import emulated, roll_back_the_controller, send_a_large_request, use_the_kernels_mounts
 from rehearsal_fleet import manage_from_a_workstation
 from rehearsal_keytab import repair_the_keytab
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
@@ -451,9 +451,9 @@ def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
 
     node.succeed("guest", "snapshot", "crm", "morning")
     office.crm("anna").create("party.party", name="Afternoon GmbH")
-    undo = undo_command(node.succeed("guest", "rollback", "crm"))
+    undo = re.search(r"to undo the rollback, run 'richtfest (.*?)'", node.succeed("guest", "rollback", "crm"))[1]
     assert "Afternoon GmbH" not in reloaded()
-    node.succeed(*undo)
+    node.succeed(*undo.split())
     assert "Afternoon GmbH" in reloaded()
 
 
