@@ -58,6 +58,7 @@ def mount_bulk(node: Container) -> None:
     subprocess.run(["mkfs.xfs", "-q", "-d", f"file,name={image},size=8g"], check=True)
     loop = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
     try:
+        node.path(loop).unlink(missing_ok=True)  # a native guest may have used that number before
         os.mknod(node.path(loop), stat.S_IFBLK | 0o600, os.stat(loop).st_rdev)
         node.run("sh", "-ec", f"mkdir -p {BULK_MOUNT}; mount {loop} {BULK_MOUNT}; mkdir {BULK}")
     finally:
