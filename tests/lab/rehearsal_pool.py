@@ -29,11 +29,11 @@ def move_the_drives(node, provider, office):
     anna, process = Person(office, "anna", None), node.path("/run/libvirt/qemu/files.pid")
     with second_pool(node):
         pid = process.read_text()
-        anna.smbclient("mkdir anna/before-the-move")
+        assert anna.smbclient("mkdir anna/before-the-move") == ""
         node.succeed("guest", "move", "files", "--pool", "bulk", "--disk", "2", "--drop-snapshots")
         try:
             assert f"{BULK}/files.disk2.qcow2" in node.virsh("domblklist", "files")
-            anna.smbclient("mkdir anna/in-the-pool")
+            assert anna.smbclient("mkdir anna/in-the-pool") == ""
             with alerted(node, provider, lambda _: None) as expect:
                 space = os.statvfs(node.path(BULK))
                 node.run("fallocate", "--length", space.f_bavail * space.f_frsize - 10**9, f"{BULK_MOUNT}/filler")

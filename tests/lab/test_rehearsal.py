@@ -14,6 +14,7 @@ import time
 
 import pytest
 
+from rehearsal_admin import revoke_an_admin
 from rehearsal_emulated import emulated, roll_back_the_controller, send_a_large_request, use_the_kernels_mounts
 from rehearsal_fleet import manage_from_a_workstation
 from rehearsal_keytab import repair_the_keytab
@@ -565,25 +566,8 @@ def test_an_emulated_terminal_server_mounts_the_drives_with_its_kernel(node, off
         use_the_kernels_mounts(node, office, tmp_path)
 
 
-def test_a_former_admins_passwords_stop_working(node, office, backed_up):
-    def probe_password():
-        return json.loads(node.path(f"{STATE}/guests/crm/kept.json").read_text())["directory_probe"]
-
-    old = {"admin": node.passwords("crm")["admin"], "rfp-crm": probe_password()}
-    node.succeed("admin", "revoke", "--yes", "former")
-    node.wait_idle("richtfest-apply.service")
-    node.wait_applied()
-    node.check_now()
-    assert "backup-key/old" in node.problems()
-    node.run("richtfest", "state", "export")
-    node.run("richtfest", "backup", "login", input="")
-    for user, new in (("admin", node.passwords("crm")["admin"]), ("rfp-crm", probe_password())):
-        Tryton(office.site).login(user, new)
-        with pytest.raises(Refused):
-            Tryton(office.site).login(user, old[user])
-    assert node.passwords("dc1")["Administrator"] != office.passwords["Administrator"]
-    office.crm("bernd")
-    assert_healthy(node)
+def test_a_former_admins_passwords_and_vpn_keys_stop_working(node, office, backed_up):
+    revoke_an_admin(node, office)
 
 
 def test_the_drives_move_to_a_new_pool_which_then_fills_up(node, provider, office):

@@ -67,6 +67,12 @@ class Laptop:
             os.unlink(resolver)
             os.rmdir(os.path.dirname(resolver))
 
+    def reconnect(self, configuration):
+        """With a configuration that has other keys, and the same address and endpoint."""
+        self.__exit__()
+        self.said = dict(CONFIGURATION.findall(configuration))
+        self.__enter__()
+
     def _resolver(self):
         """ip-netns(8): this file is the namespace's /etc/resolv.conf."""
         names = self.said["DNS"].split(", ")
