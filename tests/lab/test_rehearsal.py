@@ -409,7 +409,7 @@ def test_the_file_server_is_restored_with_its_data_disk(node, office, backed_up)
     assert "NT_STATUS_OBJECT_NAME_NOT_FOUND" in office.share("bernd", "Office", "get prices.txt -")
     node.succeed("guest", "shutdown", "files")
     node.succeed("backup", "restore", "files")
-    node.succeed("apply", "--node")
+    assert "No logon servers" not in node.succeed("apply", "--node")
     assert TEXT in office.share("bernd", "Office", "get prices.txt -")
     assert "too-late.txt" not in office.share("bernd", "Office", "ls")
 
