@@ -131,6 +131,11 @@ def test_the_guest_cannot_change_the_hosts_kernel_or_clock(node):
     assert shell(node, "readlink /proc/self/ns/net") not in networks
 
 
+def test_setting_the_guests_clock_succeeds_without_reaching_its_agent(node):
+    """The agent lacks the capability, so it would answer with an error."""
+    assert node.virsh("domtime", "box", "--now") == ""
+
+
 def test_a_power_cut_of_a_frozen_guest_leaves_nothing_in_the_kernel(node):
     devices = loop_devices(node)
     shell(node, "systemd-run sh -c 'while date >/srv/data/busy; do sleep 0.01; done'")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`make tour` and `make stop`, with the commands and ports that the tour prints. The tests run in order."""
 
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -47,15 +48,18 @@ def in_the_kernel(pid):
 
 @pytest.fixture(scope="module")
 def printed(program):
+    """Two terminals start the tour at once, and share it."""
     try:
         node_root()
     except LabMissing as missing:
         pytest.skip(str(missing))
     tour("stop")
     try:
-        done = tour("start")
-        assert done.returncode == 0, done.stdout
-        yield done.stdout
+        with concurrent.futures.ThreadPoolExecutor() as terminals:
+            second, first = sorted(terminals.map(tour, ["start"] * 2), key=lambda one: "runs already" not in one.stdout)
+        assert first.returncode == second.returncode == 0, first.stdout + second.stdout
+        assert "runs already" in second.stdout and "runs already" not in first.stdout
+        yield first.stdout
     finally:
         tour("stop")
 
