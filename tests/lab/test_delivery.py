@@ -8,7 +8,7 @@ import pathlib
 import pytest
 from richtfest_lab.benches.installation import SIZE, profile_of
 from richtfest_lab.benches.workbench import THIN_MEDIUM
-from richtfest_lab.faults.powered import UML, bench_with
+from richtfest_lab.faults.powered import QEMU, bench_with
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.vm import disks
 from richtfest_lab.vm.disks import Disk
@@ -158,7 +158,7 @@ def check_credentials(bench, company):
     assert "away from HTTPS" in said and seen == [own]
 
 
-@pytest.mark.parametrize("kernel", [UML], indirect=True)  # nothing here depends on the ISO's kernel
+@pytest.mark.parametrize("kernel", [QEMU], indirect=True)  # user-mode Linux hangs in the first run
 def test_signatures_and_credentials(lab, kernel, built_iso, key, company):
     bench = start(lab, built_iso, ["d0"])
     bench.put("/run/server.py", SERVER)
