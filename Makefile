@@ -94,7 +94,7 @@ test-iso:
 test-images:
 	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory,file-server,password-portal,tryton REFRESH=0
 
-## make machine   one machine from blank disks to a healthy Debian guest (about 40 minutes without KVM)
+## make machine   one machine from blank disks to a healthy Debian guest, with a slowed clock if there is no KVM
 machine: deps
 	$(MAKE) test-iso
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py machine

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Whole machines from one ISO: from blank disks to a mirrored node with a running guest.
 
-Without KVM, Debian boots as a nested guest only with a slowed clock, which takes about 40 minutes. `make test`
+Without KVM, Debian boots as a nested guest only with a slowed clock, which takes long. `make test`
 therefore nests a boot sector, and boots Debian's image on its own. `make machine` proves both together.
 """
 
