@@ -136,7 +136,7 @@ def alerted(node, provider, check):
 
 
 def run_backup_timer(node):
-    node.run("systemctl", "reset-failed", "richtfest-backup*")  # the start limit
+    node.reset_start_limit("richtfest-backup.service")
     node.run("systemctl", "start", "--no-block", "richtfest-backup.service")
     node.wait_idle("richtfest-backup.service")
 

@@ -92,10 +92,14 @@ class CustomerNode(ContainerNode):
     def check_now(self) -> None:
         """What the timer starts every three minutes: the guests' check, and then alerts and metrics."""
         self.wait_idle("richtfest-watch.service", "richtfest-monitor.service")
-        self.run("systemctl", "reset-failed", "richtfest-watch*", "richtfest-monitor*")  # the start limit
+        self.reset_start_limit("richtfest-watch.service", "richtfest-monitor.service")
         self.run("systemctl", "start", "richtfest-watch.service")
         self.wait_idle("richtfest-monitor.service")
         assert self.unit("richtfest-monitor.service", "Result") == "success"
+
+    def reset_start_limit(self, *units: str) -> None:
+        """systemd allows five starts in ten seconds. A pattern would not match inactive units."""
+        self.run("systemctl", "reset-failed", *units)
 
     def wait_idle(self, *units: str) -> None:
         wait_for(lambda: not any(self.unit(name, "Job") for name in units), " and ".join(units), APPLY_SECONDS, 0.3)
