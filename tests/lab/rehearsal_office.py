@@ -57,6 +57,7 @@ class Office:
     def share(self, user, name, commands):
         """What smbclient prints on the laptop, which reaches the file server through the VPN."""
         return self.laptop.ask("smbclient", f"//files.ad.musterkunde.example/{name}", "--configfile=/dev/null",
+                               f"--option=lock directory={self.laptop.folder}",  # for its cache of addresses
                                f"--user=AD/{user}", "--use-kerberos=off", "--command", commands,
                                environment=os.environ | {"PASSWD": self.passwords[user]})[1]
 

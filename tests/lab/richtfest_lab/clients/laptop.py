@@ -42,7 +42,7 @@ class Laptop:
         self._outside = ["ip", "netns", "exec", outside] if outside else []
         self.said = dict(CONFIGURATION.findall(configuration))
         self.address = self.said["Address"].partition("/")[0]
-        self._endpoint, self._folder = self.said["Endpoint"] if outside else f"127.0.0.1:{port}", folder
+        self._endpoint, self.folder = self.said["Endpoint"] if outside else f"127.0.0.1:{port}", folder
         self.network, self._card = f"rflab{os.getpid()}", f"rfl{os.getpid()}"
         self._tunnel = None
 
@@ -81,7 +81,7 @@ class Laptop:
             file.write(f"nameserver {names[0]}\nsearch {' '.join(names[1:])}\n")
 
     def _start(self):
-        log = os.path.join(self._folder, "wireguard.log")
+        log = os.path.join(self.folder, "wireguard.log")
         with open(log, "ab") as out:
             environment = dict(os.environ, LOG_LEVEL="verbose", WG_I_PREFER_BUGGY_USERSPACE_TO_POLISHED_KMOD="1")
             argv = [*self._outside, "wireguard-go", "--foreground", self._card]
