@@ -259,6 +259,15 @@ def test_users_share_a_file_an_appointment_and_a_task(office, phones):
     assert not office.cloud("bernd").may()
 
 
+@needs_nextcloud
+def test_nextclouds_login_probe_passes_again_with_the_same_process_id(node):
+    """Process IDs repeat after a reboot or a restore."""
+    password = json.loads(node.path(f"{STATE}/guests/cloud/kept.json").read_text())["directory_probe"]
+    probe = ("unshare", "--pid", "--fork", "/usr/lib/richtfest/nextcloud-health", "login")
+    for _ in range(2):
+        assert "written and read" in node.in_guest("cloud", *probe, input=password).stdout
+
+
 def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_path):
     (tmp_path / "offer.txt").write_text(TEXT)
     with office.desktop(tmp_path, "emma") as drive:
