@@ -558,8 +558,8 @@ def test_one_persons_calendars_keep_nobody_from_a_task_list(tmp_path):
     assert done.returncode == 1 and "task list for principals/users/bernd: Duplicate entry" in done.stderr
 
 
-def test_what_the_probe_removes_from_nextcloud_is_gone(monkeypatch):
-    """Each login left a file, an event and a task in the probe account's bins, which Nextcloud empties only where it lacks room."""
+def test_the_probe_asks_nextcloud_to_skip_the_trash_bin(monkeypatch):
+    """Nextcloud empties the bin for files only when it lacks space. Calendar items go to their bin regardless."""
     health, asked = load(RECIPES / "nextcloud/files/usr/lib/richtfest/nextcloud-health", "health"), []
 
     def answer(request, timeout):
