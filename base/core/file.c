@@ -19,7 +19,7 @@ enum { READ_CHUNK = 64 << 10, LARGE_CHUNK = 1 << 20 };
 
 static int read_some(int fd, char **buffer, size_t *used, size_t *room)
 {
-    if (*room - *used < READ_CHUNK) {
+    if (*used == *room) {
         *room += *room + READ_CHUNK;
         char *larger = realloc(*buffer, *room + 1);
         if (!larger)
