@@ -118,6 +118,15 @@ def assert_healthy(node):
         (name, True) for name in node.guests]
 
 
+def failing_probes(node, at_once):
+    """Runs all probes in several `status` commands at the same time, as two admins and monitoring may."""
+    commands = [node.spawn("sh", "-c", "richtfest status --json 2>/dev/null") for _ in range(at_once)]
+    guests = [guest for command in commands for guest in json.loads(command.communicate()[0])["guests"]["guests"]]
+    assert len(guests) == at_once * len(node.guests) and all(guest["probes"] for guest in guests)
+    return [(guest["name"], probe["probe"], probe["words"])
+            for guest in guests for probe in guest["probes"] if probe["state"] != "ok"]
+
+
 @contextlib.contextmanager
 def alerted(node, provider, check):
     """Yields a function that asserts an alert after one run of `check`. After the block, it must be resolved."""

@@ -20,7 +20,7 @@ from rehearsal_fleet import manage_from_a_workstation
 from rehearsal_keytab import repair_the_keytab
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
                               assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
-                              kill_restore, restic, run_backup_timer)
+                              failing_probes, kill_restore, restic, run_backup_timer)
 from rehearsal_person import follow_one_person
 from rehearsal_pool import move_the_drives
 from rehearsal_second_site import continue_at_second_site
@@ -217,6 +217,11 @@ def test_the_node_boots_to_healthy_guests(node, provider):
     assert_healthy(node)
     assert node.run("systemctl", "list-units", "--failed", "--no-legend").stdout == ""
     assert provider.web.asked("/alive")
+
+
+@pytest.mark.core
+def test_simultaneous_status_commands_find_healthy_guests(node):
+    assert [failing_probes(node, at_once=4) for _ in range(3)] == [[]] * 3
 
 
 @pytest.mark.core
