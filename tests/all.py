@@ -34,6 +34,9 @@ SANITIZED = BUILD / "asan"
 PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's pytest
 LOOP_USERS = ("raid/disk/", "raid/inventory/", "installer/engine/", "installer/cli/", "installer/run/")
 UNIT_SECONDS = 900
+# addr2line gives a sanitizer's report its line numbers if llvm-symbolizer is not installed. With the default quarantine
+# of 256 MiB of freed memory, the disk tests spend most of their time in fork() and page faults.
+ASAN_OPTIONS = "allow_addr2line=1:quarantine_size_mb=8"
 
 
 class Counts:
@@ -79,8 +82,7 @@ def execute(argv, out, counts, timeout=None, env=None, errors=subprocess.STDOUT)
 def unit_program(program, out):
     """One cmocka program: counts its TAP lines; one that dies without a plan line is a failure."""
     counts = Counts()
-    # addr2line gives a sanitizer's report its line numbers if llvm-symbolizer is not installed.
-    env = {"ASAN_OPTIONS": "allow_addr2line=1", **os.environ, "CMOCKA_MESSAGE_OUTPUT": "TAP"}
+    env = {"ASAN_OPTIONS": ASAN_OPTIONS, **os.environ, "CMOCKA_MESSAGE_OUTPUT": "TAP"}
     with scratch_file() as stdout, scratch_file() as stderr:
         status = execute([program], stdout, counts, UNIT_SECONDS, env, stderr)
         tap = contents(stdout)
