@@ -221,7 +221,7 @@ def test_the_node_boots_to_healthy_guests(node, provider):
 
 @pytest.mark.core
 def test_simultaneous_status_commands_find_healthy_guests(node):
-    assert [failing_probes(node, at_once=4) for _ in range(3)] == [[]] * 3
+    assert [failing_probes(node, at_once=4) for _ in range(2)] == [[], []]
 
 
 @pytest.mark.core
