@@ -57,7 +57,8 @@ def printed(program):
     try:
         with concurrent.futures.ThreadPoolExecutor() as terminals:
             second, first = sorted(terminals.map(tour, ["start"] * 2), key=lambda one: "runs already" not in one.stdout)
-        assert first.returncode == second.returncode == 0, first.stdout + second.stdout
+        for one in (first, second):
+            assert one.returncode == 0, one.stdout.rpartition("Checking the guests.")[2]
         assert "runs already" in second.stdout and "runs already" not in first.stdout
         yield first.stdout
     finally:
