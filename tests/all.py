@@ -4,9 +4,10 @@
 
     tests/all.py [NAME...]      parts, or single jobs such as lab-fleet
 
-The default is unit, cli, compat, boot, network, lab, rehearsal and smoke; `check` means the first three. These parts
-run only when they are named:
+The default is unit, cli, compat, boot, network, lab and smoke; `check` means the first three. These parts run only
+when they are named:
 
+    rehearsal, tour             the sample customer: the rehearsal's core, and the tour's commands
     failover, pools             user-mode Linux, which needs a core of its own
     machine                     a whole machine with a nested Debian guest
     slow                        the core lab tests that exceed the time budget; slow-restore runs one file's
@@ -200,7 +201,7 @@ def slow_jobs():
 
 
 QUICK = ("-m", "core and not slow")
-SMOKE, REHEARSAL = lab_files("smoke", "rehearsal")
+SMOKE, REHEARSAL, TOUR = lab_files("smoke", "rehearsal", "tour")
 # These take long, so they are jobs of their own; the job `lab-other` has all remaining files. Files that use the
 # fixtures `url_iso` or `house` must share one job, because those have fixed paths.
 LAB_GROUPS = {
@@ -208,24 +209,24 @@ LAB_GROUPS = {
     "accounts": lab_files("existing_domain", "identity", "office"),
     "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
     "drives": lab_files("drives", "shares"),
-    "native": lab_files("native_guests", "tour"),
+    "native": lab_files("native_guests"),
 }
-SEPARATE = [SMOKE, REHEARSAL, *(path for files in LAB_GROUPS.values() for path in files)]
+SEPARATE = [SMOKE, REHEARSAL, TOUR, *(path for files in LAB_GROUPS.values() for path in files)]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
-CHECK = [("unit", unit), *cli_jobs(), pytest_job("compat", "tests/compat")]
+CHECK = {"unit", "cli", "compat"}
 REQUIRED_IN_CI = {"smoke", "rehearsal"}
-ON_REQUEST = {"failover", "pools", "machine", "slow"}
+ON_REQUEST = {"rehearsal", "tour", "failover", "pools", "machine", "slow"}
 # Each queue is (jobs at a time, jobs), and all queues run at once. Three jobs keep two cores busy, because each also
 # waits; more would make timeouts fire. The longest jobs start first, and the short ones fill the end. The unit tests
 # run four programs at once, so they come after the emulated machine. The network tests mostly wait for packets that
-# must not arrive.
+# must not arrive. The command-line tests follow them, and use the time in which the machine waits.
 QUEUES = [
     (3, [pytest_job("smoke", "-m", "core", SMOKE),
-         pytest_job("rehearsal", *QUICK, REHEARSAL),
          pytest_job("lab-other", *QUICK, *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
          *map(lab_job, LAB_GROUPS),
-         *CHECK]),
-    (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
+         ("unit", unit)]),
+    (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE), *cli_jobs(), pytest_job("compat", "tests/compat")]),
+    (1, [pytest_job("rehearsal", *QUICK, REHEARSAL), pytest_job("tour", *QUICK, TOUR)]),
     (2, slow_jobs()),
     (1, [pytest_job("failover", "tests/lab/test_failover.py"),
          pytest_job("pools", "tests/lab/test_pool_kinds.py::test_a_guest_runs_on_a_server_and_on_volumes"),
@@ -298,7 +299,7 @@ def main(arguments):
     parts = set(map(part_of, jobs))
     names = set(arguments or parts - ON_REQUEST)
     if "check" in names:
-        names = names - {"check"} | {part_of(name) for name, _ in CHECK}
+        names = names - {"check"} | CHECK
     if unknown := names - parts - jobs:
         sys.exit(f"unknown part or job {', '.join(sorted(unknown))}; choose from: check, "
                  f"{', '.join(sorted(parts | jobs))}")

@@ -43,7 +43,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     """The markers, and what the summary counts and shows."""
-    config.addinivalue_line("markers", "core: part of `make test`")
+    config.addinivalue_line("markers", "core: run by CI")
     config.addinivalue_line("markers", "slow: a core test that `make test` leaves to `make lab-slow`")
     config.addinivalue_line("markers", "long: part of `make lab` only")
     config.lab_boots = []
@@ -58,7 +58,7 @@ def pytest_collection_modifyitems(items):
     unmarked = [item.nodeid for item in items if item.path.is_relative_to(os.path.dirname(__file__))
                 and not any(map(item.get_closest_marker, ("core", "long")))]
     if unmarked:
-        raise pytest.UsageError("these lab tests have no mark; add @pytest.mark.core to run them in `make test`, or "
+        raise pytest.UsageError("these lab tests have no mark; add @pytest.mark.core to run them in CI, or "
                                 "@pytest.mark.long to run them only in `make lab`:\n  " + "\n  ".join(unmarked))
 
 

@@ -2,7 +2,7 @@
 """`make rehearsal`: one story on the sample customer's node, with native guests, real clients and timers.
 
 Each test is a chapter. What it needs from earlier ones is a fixture, so every chapter also runs alone.
-The chapters marked `core` need only CORE_GUESTS, and `make test` runs them."""
+The chapters marked `core` need only CORE_GUESTS, and CI runs them."""
 
 import contextlib
 import dataclasses
