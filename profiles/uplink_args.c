@@ -202,14 +202,15 @@ static int parse_vlan(struct parser *parser, char *rest, rf_error **err)
     return parse_number(id, "VLAN ID in vlan=NIC.ID:NIC", 1, RF_VLAN_MAX, &parser->args->uplink.vlan, err);
 }
 
-static int parse_bond_mode(struct rf_uplink *uplink, const char *mode, rf_error **err)
+/* By its name or number. */
+static bool take_bond_choice(char **target, const struct rf_choice *choice, const char *text)
 {
-    for (const struct rf_choice *choice = rf_bond_modes; choice->name; choice++)
-        if (strcmp(mode, choice->name) == 0 || (mode[0] == '0' + choice->value && !mode[1])) {
-            set(&uplink->bond.mode, choice->name);
-            return 0;
+    for (; choice->name; choice++)
+        if (strcmp(text, choice->name) == 0 || (text[0] == '0' + choice->value && !text[1])) {
+            set(target, choice->name);
+            return true;
         }
-    return rf_fail(err, RF_USAGE, "unknown bonding mode; use for example active-backup or 802.3ad");
+    return false;
 }
 
 static int parse_bond(struct parser *parser, char *rest, rf_error **err)
@@ -223,8 +224,10 @@ static int parse_bond(struct parser *parser, char *rest, rf_error **err)
         append(&uplink->bond.members, strsep(&members, ","));
     while (options) {
         const char *option = strsep(&options, ",");
-        if (strncmp(option, "mode=", 5) == 0 && parse_bond_mode(uplink, option + 5, err) < 0)
-            return -1;
+        if (strncmp(option, "mode=", 5) == 0 && !take_bond_choice(&uplink->bond.mode, rf_bond_modes, option + 5))
+            return rf_fail(err, RF_USAGE, "unknown bonding mode; use for example active-backup or 802.3ad");
+        if (strncmp(option, "xmit_hash_policy=", strlen("xmit_hash_policy=")) == 0)
+            take_bond_choice(&uplink->bond.hash, rf_bond_hashes, strchr(option, '=') + 1);
     }
     return parse_mtu(uplink, rest, "", err);
 }
@@ -339,6 +342,7 @@ void rf_uplink_args_clear(struct rf_uplink_args *args)
     free(uplink->address6);
     free(uplink->gateway6);
     free(uplink->bond.mode);
+    free(uplink->bond.hash);
     free_texts(&uplink->extra_addresses);
     free_texts(&uplink->dns);
     free_texts(&uplink->ntp);

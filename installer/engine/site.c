@@ -150,6 +150,26 @@ static void warn_of_guests(struct rf_site *site, const rf_machine *machine)
     add_warnings(site, &warnings);
 }
 
+/* Virtual servers present separate volumes in this way too, so it is no error. */
+static void warn_of_namespaces(struct rf_site *site, const rf_layout *layout, const rf_machine *machine,
+                               const char *key)
+{
+    for (size_t i = 0; layout && i < layout->disks_count; i++)
+        for (size_t j = 0; j < i && !layout->disks[i].committed; j++) {
+            const struct rf_disk *one = rf_raid_recorded(&layout->disks[j], machine),
+                                 *other = rf_raid_recorded(&layout->disks[i], machine);
+            if (!one || !other || !rf_disks_share_a_drive(one, other))
+                continue;
+            rf_autoproblems rf_problems warnings = {0};
+            rf_problem(&warnings, key,
+                       "%s and %s are namespaces of one drive, and fail together; select one namespace of each drive, "
+                       "for example by `wwn`",
+                       one->name, other->name);
+            add_warnings(site, &warnings);
+            return;
+        }
+}
+
 static void preflight(struct rf_site *site, const rf_profile *profile, const rf_machine *machine,
                       const struct rf_site_options *options, rf_problems *problems)
 {
@@ -186,6 +206,9 @@ static void match_pools(struct rf_site *site, const rf_profile *profile, const r
     rf_disk_pools_match(profile, machine, &site->pools, stage == RF_PREFLIGHT_INSTALL ? problems : &tolerated);
     rf_autofree char *text = tolerated.count ? rf_problems_text(&tolerated) : NULL;
     add_unfit(site, text);
+    warn_of_namespaces(site, site->layout, machine, "storage.disks");
+    for (size_t i = 0; i < site->pools.count; i++)
+        warn_of_namespaces(site, site->pools.items[i].wanted, machine, "storage.pools");
     if (stage == RF_PREFLIGHT_NEW_PROFILE)
         require_shared_pools(profile, machine, problems);
     json_object_foreach(json_object_get(machine->node, "pools"), name, pool)

@@ -8,7 +8,7 @@
 #include "installer/engine/delivery.h"
 #include "installer/run/inputs.h"
 #include "profiles/schema/patterns_proxmox.h"
-#include "profiles/schema/timezone.h"
+#include "profiles/values/timezone.h"
 #include "profiles/yaml/node.h"
 
 #include <crypt.h>

@@ -13,6 +13,11 @@ enum { SERIAL_MAX = 20 };
 /* What the system's partitions take of the disk, with a margin. */
 #define SYSTEM_BYTES (64 * RF_GIB)
 
+static const char *wanted_serial(const rf_profile *profile)
+{
+    return profile->storage.match.serial.count ? profile->storage.match.serial.items[0] : "*";
+}
+
 static void refuse_unsuitable(const rf_profile *profile, rf_problems *problems)
 {
     const struct rf_disk_match *match = &profile->storage.match;
@@ -28,8 +33,8 @@ static void refuse_unsuitable(const rf_profile *profile, rf_problems *problems)
          "the VM gets its size from `cores`, `memory` and `storage`; set all three"},
         {profile->storage.level != RF_LEVEL_SINGLE || profile->storage.spares, "storage.level",
          "the VM gets one disk, which Proxmox VE's storage protects; use `single` without spares"},
-        {match->model || match->wwn || match->transport || match->rotational != RF_ANY || match->size.max ||
-             strlen(match->serial ?: "") > SERIAL_MAX,
+        {match->model.count || match->wwn.count || match->path.count || match->transport ||
+             match->rotational != RF_ANY || match->size.max || strlen(wanted_serial(profile)) > SERIAL_MAX,
          "storage.disks.match", "the VM's disk has only a serial number of up to 20 characters; remove the other keys"},
         {own_disks, "storage.pools", "the VM gets one disk; use only network pools"},
         {uplink->bond.members.count || uplink->vlan, "network.uplink",
@@ -45,7 +50,7 @@ static void refuse_unsuitable(const rf_profile *profile, rf_problems *problems)
 static json_t *disk_option(const rf_profile *profile, const char *storage)
 {
     const uint64_t bytes = MAX(profile->requires.storage + SYSTEM_BYTES, profile->storage.match.size.min);
-    const char *wanted = profile->storage.match.serial ?: "*";
+    const char *wanted = wanted_serial(profile);
     rf_autofree char *serial = NULL;
     for (const char *c = strcmp(wanted, "*") == 0 ? "richtfest" : wanted; *c && *c != '*'; c++)
         rf_append(&serial, strchr(" ,=%;'\"&+#", *c) ? "%%%02X" : "%c", *c);

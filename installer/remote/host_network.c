@@ -25,17 +25,39 @@ static void read_ip(rf_runner *runner, json_t *network, const char *key, const c
         json_object_set_new(network, key, json_loads(text, 0, NULL));
 }
 
+/* systemd-resolved and Tailscale name only themselves in the first. */
+static const char *const resolver_files[] = {"/etc/resolv.conf", "/run/systemd/resolve/resolv.conf",
+                                             "/etc/resolv.pre-tailscale-backup.conf"};
+
+static bool read_nameserver(const char *line, char ip[static 64])
+{
+    return sscanf(line, "nameserver %63[0-9a-fA-F:.]", ip) == 1 && rf_ip_is_unicast(ip);
+}
+
+static void read_resolver_routes(rf_runner *runner, json_t *network, char *resolv)
+{
+    json_t *routes = json_object();
+    char ip[64];
+    for (const char *line; (line = strsep(&resolv, "\n"));)
+        if (read_nameserver(line, ip))
+            read_ip(runner, routes, ip, RF_ARGV("ip", "-json", "route", "get", ip));
+    json_object_set_new(network, "resolver_routes", routes);
+}
+
 json_t *rf_host_network_read(rf_runner *runner)
 {
     json_t *network = json_object();
     read_ip(runner, network, "links", RF_ARGV("ip", "-json", "-details", "address", "show"));
     read_ip(runner, network, "inet", RF_ARGV("ip", "-json", "-4", "route", "show", "default"));
     read_ip(runner, network, "inet6", RF_ARGV("ip", "-json", "-6", "route", "show", "default"));
-    rf_autofree char *own = NULL, *upstream = NULL; /* with systemd-resolved, /etc/resolv.conf names only its stub */
-    rf_read_file("/etc/resolv.conf", RESOLV_MAX, &own, NULL, NULL);
-    rf_read_file("/run/systemd/resolve/resolv.conf", RESOLV_MAX, &upstream, NULL, NULL);
-    rf_autofree char *both = rf_format("%s\n%s", own ? own : "", upstream ? upstream : "");
-    json_object_set_new(network, "resolv", json_string(both));
+    rf_autofree char *resolv = rf_strdup("");
+    for (size_t i = 0; i < RF_COUNT(resolver_files); i++) {
+        rf_autofree char *text = NULL;
+        if (rf_read_file(resolver_files[i], RESOLV_MAX, &text, NULL, NULL) == 0)
+            rf_append(&resolv, "%s\n", text);
+    }
+    json_object_set_new(network, "resolv", json_string(resolv));
+    read_resolver_routes(runner, network, resolv);
     return network;
 }
 
@@ -140,6 +162,9 @@ static void add_bond(struct translation *self, const json_t *bond)
         if (is(json_array_get(links, i), "master", text_of(bond, "ifname")))
             rf_append(&members, "%s%s", *members ? "," : "", add_nic(self, json_array_get(links, i)));
     rf_append(&self->words, " bond=bond0:%s:mode=%s", members, text_of(link_info(bond, "info_data"), "mode"));
+    const char *hash = rf_json_string(link_info(bond, "info_data"), "xmit_hash_policy");
+    if (hash && strcmp(hash, "layer2") != 0)
+        rf_append(&self->words, ",xmit_hash_policy=%s", hash);
 }
 
 /* The bridge's only port that is not a guest's or container's; NULL if there are none or several. */
@@ -249,13 +274,20 @@ static int add_family(struct translation *self, const char *family, rf_error **e
     return 0;
 }
 
+/* A resolver behind a tunnel, such as Tailscale's, or on the old system itself disappears with that system. */
+static bool is_behind_uplink(const struct translation *self, const char *ip)
+{
+    const json_t *route = json_array_get(json_object_get(json_object_get(self->network, "resolver_routes"), ip), 0);
+    return !route || is(route, "dev", text_of(self->uplink, "ifname"));
+}
+
 static void add_nameservers(struct translation *self)
 {
     rf_autofree char *copy = rf_strdup(text_of(self->network, "resolv"));
     rf_autojson json_t *seen = json_object();
     for (char *rest = copy, *line; (line = strsep(&rest, "\n"));) {
         char ip[64];
-        if (sscanf(line, "nameserver %63[0-9a-fA-F:.]", ip) != 1 || !rf_ip_is_unicast(ip) || json_object_get(seen, ip))
+        if (!read_nameserver(line, ip) || !is_behind_uplink(self, ip) || json_object_get(seen, ip))
             continue;
         json_object_set_new(seen, ip, json_true());
         rf_append(&self->words, " nameserver=%s", ip);

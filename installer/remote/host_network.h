@@ -5,8 +5,9 @@
 #include "base/core/json.h"
 #include "base/run/command.h"
 
-/* This system's network: {"links", "inet", "inet6", "resolv"}, holding the JSON of `ip address`, the default routes
- * of each family, and the text of resolv.conf. Unreadable members are absent. The caller owns the result. */
+/* This system's network: {"links", "inet", "inet6", "resolv", "resolver_routes"}, holding the JSON of `ip address`, the
+ * default routes of each family, the text of resolv.conf, and the route to each of its servers. Unreadable members are
+ * absent. The caller owns the result. */
 json_t *rf_host_network_read(rf_runner *runner);
 
 /* The arguments for the interface with the default route. `reached` is the local address of the SSH connection, or "".

@@ -4,7 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
-#include "profiles/schema/timezone.h"
+#include "profiles/values/timezone.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -94,9 +94,12 @@ static char *network(const char *match, const char *body, unsigned mtu)
 /* networkd would generate a MAC address, which the provider's switch and DHCP server do not know. */
 static char *bond_netdev(const struct rf_uplink *uplink)
 {
-    return rf_format(WRITTEN "[NetDev]\nName=" RF_UPLINK_BOND_DEVICE "\nKind=bond\nMACAddress=%s\n\n"
-                             "[Bond]\nMode=%s\nMIIMonitorSec=100ms\n",
-                     uplink->bond.members.items[0], uplink->bond.mode ? uplink->bond.mode : "active-backup");
+    char *text = rf_format(WRITTEN "[NetDev]\nName=" RF_UPLINK_BOND_DEVICE "\nKind=bond\nMACAddress=%s\n\n"
+                                   "[Bond]\nMode=%s\nMIIMonitorSec=100ms\n",
+                           uplink->bond.members.items[0], uplink->bond.mode ? uplink->bond.mode : "active-backup");
+    if (uplink->bond.hash)
+        rf_append(&text, "TransmitHashPolicy=%s\n", uplink->bond.hash);
+    return text;
 }
 
 static void make_routed(struct rf_uplink_files *files, const struct rf_uplink *uplink, const char *body)

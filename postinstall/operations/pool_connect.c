@@ -12,6 +12,7 @@
 #include "postinstall/model/logins.h"
 #include "postinstall/storage/ceph_client.h"
 #include "postinstall/storage/pool.h"
+#include "profiles/values/storage_names.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -109,7 +110,7 @@ int rf_pool_forget(const char *name, rf_error **err)
 static bool has_consent(const rf_profile *profile, const struct rf_pool *asked)
 {
     for (size_t i = 0; asked->wwn && i < profile->storage.foreign.wipe_count; i++)
-        if (strcasecmp(profile->storage.foreign.wipe[i], asked->wwn) == 0)
+        if (rf_wwn_equal(profile->storage.foreign.wipe[i], asked->wwn))
             return true;
     return false;
 }

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/storage/kind.h"
+#include "profiles/values/storage_names.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +14,6 @@
 
 #define INITIATOR_FILE "/etc/iscsi/initiatorname.iscsi"
 #define NODES "/var/lib/iscsi/nodes"
-#define PORT "3260"
 
 enum { SCAN_SECONDS = 10 };
 
@@ -23,6 +23,27 @@ static char *attribute(const char *directory, const char *name)
     return rf_read_line(path) ?: rf_strdup("");
 }
 
+static char *host_of(const json_t *pool)
+{
+    return rf_server_host(rf_pool_text(pool, "server"));
+}
+
+static unsigned port_of(const json_t *pool)
+{
+    return rf_server_port(rf_pool_text(pool, "server"), RF_ISCSI_PORT);
+}
+
+/* Servers of one make may have the same target name. The persistent address is that of the node record, also after a
+ * redirect. */
+static bool is_at_portal(const char *session, const json_t *pool)
+{
+    rf_autofree char *connection = rf_format("/sys/class/iscsi_connection/connection%s:0", strrchr(session, 'n') + 1);
+    rf_autofree char *address = attribute(connection, "persistent_address"),
+                     *port = attribute(connection, "persistent_port");
+    rf_autofree char *host = host_of(pool);
+    return strcasecmp(address, host) == 0 && strtoul(port, NULL, 10) == port_of(pool);
+}
+
 /* Its directory in sysfs, or NULL. */
 static char *session_of(const json_t *pool)
 {
@@ -30,7 +51,7 @@ static char *session_of(const json_t *pool)
     glob("/sys/class/iscsi_session/session*", 0, NULL, &sessions);
     for (size_t i = 0; i < sessions.gl_pathc; i++) {
         rf_autofree char *target = attribute(sessions.gl_pathv[i], "targetname");
-        if (strcmp(target, rf_pool_text(pool, "target")) == 0)
+        if (strcmp(target, rf_pool_text(pool, "target")) == 0 && is_at_portal(sessions.gl_pathv[i], pool))
             return rf_strdup(sessions.gl_pathv[i]);
     }
     return NULL;
@@ -69,15 +90,15 @@ static char *node_record(const json_t *pool, const char *password)
                                                     "node.session.auth.password = %s\n",
                                                     rf_pool_text(pool, "user"), password)
                                         : NULL;
+    rf_autofree char *host = host_of(pool);
     return rf_format("node.name = %s\n"
                      "node.startup = manual\n"
                      "iface.initiatorname = " RF_POOL_INITIATOR "%s\n"
                      "node.session.initial_login_retry_max = 1\n"
                      "node.session.timeo.replacement_timeout = 2000000\n"
                      "node.conn[0].address = %s\n"
-                     "node.conn[0].port = " PORT "\n%s",
-                     rf_pool_text(pool, "target"), rf_pool_text(pool, "node"), rf_pool_text(pool, "server"),
-                     chap ?: "");
+                     "node.conn[0].port = %u\n%s",
+                     rf_pool_text(pool, "target"), rf_pool_text(pool, "node"), host, port_of(pool), chap ?: "");
 }
 
 /* iscsiadm takes a password only in argv or in its database, which is on the unencrypted system volume. */
@@ -86,7 +107,7 @@ static int write_node(const json_t *pool, const char *password, rf_error **err)
     rf_autosecret char *text = node_record(pool, password);
     rf_autofree char *file = rf_format(RF_POOL_RUN_DIR "/%s.iscsi", rf_pool_text(pool, "name"));
     rf_autofree char *directory = rf_format(NODES "/%s", rf_pool_text(pool, "target"));
-    rf_autofree char *link = rf_format("%s/%s," PORT, directory, rf_pool_text(pool, "server"));
+    rf_autofree char *host = host_of(pool), *link = rf_format("%s/%s,%u", directory, host, port_of(pool));
     if (rf_config_file_set("", file, text, 0600, err) < 0 || rf_remove_file(link, err) < 0 ||
         rf_make_dirs(directory, 0700, err) < 0)
         return -1;

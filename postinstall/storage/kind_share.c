@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "base/tools/pool_mount.h"
 #include "postinstall/storage/kind.h"
+#include "profiles/values/storage_names.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -45,29 +46,58 @@ static int set_client_id(const json_t *pool, rf_error **err)
                           err);
 }
 
+static void append_port(char **options, const json_t *pool)
+{
+    const unsigned port = rf_server_port(rf_pool_text(pool, "server"), 0);
+    if (port)
+        rf_append(options, ",port=%u", port);
+}
+
+/* The mount helpers do not say which protocol version an old server lacks. */
+static int mount_share(const json_t *pool, const char *type, const char *options, const char *source,
+                       const char *password, rf_error **err)
+{
+    static const struct {
+        const char *type, *symptom, *version;
+    } old_servers[] = {{"nfs", "rotocol not supported", "NFS 4"},
+                       {"nfs", "NFS version or transport protocol is not supported", "NFS 4"},
+                       {"cifs", "error(95)", "SMB 3"}};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autoerror rf_error *error = NULL;
+    if (rf_pool_mount(runner, rf_pool_text(pool, "name"), type, options, source, password, &error) == 0)
+        return 0;
+    rf_autofree char *why = rf_error_text(error);
+    for (size_t i = 0; i < RF_COUNT(old_servers); i++)
+        if (strcmp(type, old_servers[i].type) == 0 && strstr(why, old_servers[i].symptom))
+            return rf_fail(err, RF_FAILED, "%s; enable %s on the server", why, old_servers[i].version);
+    return rf_fail(err, RF_FAILED, "%s", why);
+}
+
 static int connect_nfs(const json_t *pool, const char *password, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autofree char *source = rf_format("%s:%s", rf_pool_text(pool, "server"), rf_pool_text(pool, "path"));
+    rf_autofree char *host = rf_server_host(rf_pool_text(pool, "server"));
+    rf_autofree char *source = rf_format(strchr(host, ':') ? "[%s]:%s" : "%s:%s", host, rf_pool_text(pool, "path"));
+    rf_autofree char *options = rf_strdup(rf_pool_shared(pool) ? NFS_OPTIONS ",lookupcache=none" : NFS_OPTIONS);
     (void)password;
+    append_port(&options, pool);
     if (set_lock_recovery(pool, err) < 0 || set_client_id(pool, err) < 0)
         return -1;
-    return rf_pool_mount(runner, rf_pool_text(pool, "name"), "nfs",
-                         rf_pool_shared(pool) ? NFS_OPTIONS ",lookupcache=none" : NFS_OPTIONS, source, NULL, err);
+    return mount_share(pool, "nfs", options, source, NULL, err);
 }
 
 /* SMB's byte-range locks are mandatory, and would keep QEMU from its own image; nobrl keeps them on this node. */
 static int connect_smb(const json_t *pool, const char *password, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
     const char *login = rf_pool_text(pool, "user"), *user = strchr(login, '\\');
-    rf_autofree char *source = rf_format("//%s/%s", rf_pool_text(pool, "server"), rf_pool_text(pool, "share"));
+    rf_autofree char *host = rf_server_host(rf_pool_text(pool, "server"));
+    rf_autofree char *source = rf_format("//%s/%s", host, rf_pool_text(pool, "share"));
     rf_autofree char *options = rf_format("vers=3,hard,nobrl,nolease,nosharesock,nodev,nosuid,noexec,"
                                           "uid=" QEMU_USER ",file_mode=0600,dir_mode=0500,username=%s",
                                           user ? user + 1 : login);
     if (user)
         rf_append(&options, ",domain=%.*s", (int)(user - login), login);
-    return rf_pool_mount(runner, rf_pool_text(pool, "name"), "cifs", options, source, password, err);
+    append_port(&options, pool);
+    return mount_share(pool, "cifs", options, source, password, err);
 }
 
 /* A read-only share stays available, so that its disks can be saved. Setting a time needs no space and no lock. */

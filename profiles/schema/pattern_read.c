@@ -54,7 +54,7 @@ char *rf_pattern_check(const struct rf_pattern *pattern, const char *text)
     if (pattern->secret)
         return rf_format("not a valid %s; write %s", pattern->name, pattern->wants);
     rf_autofree char *shown = rf_shown(text), *ascii = rf_spell_ascii(shown);
-    if (ascii && fits(pattern, ascii))
+    if (ascii && !pattern->external && fits(pattern, ascii))
         return rf_format("\"%s\" is not a valid %s: its letters must be a to z; write \"%s\"", shown, pattern->name,
                          ascii);
     return rf_format("\"%s\" is not a valid %s; write %s", shown, pattern->name, pattern->wants);

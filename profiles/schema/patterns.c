@@ -4,7 +4,7 @@
 
 #include "base/core/memory.h"
 #include "profiles/schema/sshkey.h"
-#include "profiles/schema/timezone.h"
+#include "profiles/values/timezone.h"
 #include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/text.h"
 

@@ -15,6 +15,7 @@ struct rf_pattern {
     size_t max;        /* bytes */
     const char *wants; /* what to write */
     bool secret;       /* the value is never shown in a message: it may hold a token or a pasted private key */
+    bool external;     /* another system chose the name, so no message suggests a different one */
     /* Both return a whole message, which the caller frees, or NULL; both may be absent. */
     char *(*mistake)(const char *text); /* what people write instead, said better than `wants` says it */
     char *(*check)(const char *text);   /* what no expression can say; asked last */

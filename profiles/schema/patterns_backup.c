@@ -149,6 +149,14 @@ char *rf_repository_host(const char *repository)
     return host_of(&at);
 }
 
+unsigned rf_repository_port(const char *repository)
+{
+    const struct location at = locate(repository);
+    if (at.kind == LOCAL || at.port)
+        return (unsigned)at.port;
+    return at.kind == SFTP ? 22 : strstr(repository, ":http://") ? 80 : 443;
+}
+
 char *rf_repository_s3_provider(const char *repository)
 {
     const struct location at = locate(repository);

@@ -15,3 +15,6 @@ char *rf_repository_s3_provider(const char *repository);
 
 /* In lower case; "" for a path. The caller frees it. */
 char *rf_repository_host(const char *repository);
+
+/* The TCP port of its server; 0 for a path. */
+unsigned rf_repository_port(const char *repository);

@@ -15,6 +15,9 @@
 const struct rf_choice rf_bond_modes[] = {{"balance-rr", 0}, {"active-backup", 1}, {"balance-xor", 2}, {"broadcast", 3},
                                           {"802.3ad", 4},    {"balance-tlb", 5},   {"balance-alb", 6}, {NULL, 0}};
 
+const struct rf_choice rf_bond_hashes[] = {{"layer2", 0},   {"layer3+4", 1}, {"layer2+3", 2},
+                                           {"encap2+3", 3}, {"encap3+4", 4}, {NULL, 0}};
+
 static char *check_ip(const char *text)
 {
     if (!rf_ip_family(text))

@@ -15,5 +15,5 @@ extern const struct rf_pattern rf_pattern_time_server;
 extern const struct rf_pattern rf_pattern_proxy;
 extern const struct rf_pattern rf_pattern_no_proxy;
 
-/* The value of each is the kernel's number for the mode. */
-extern const struct rf_choice rf_bond_modes[];
+/* The value of each is the kernel's number for the mode or hash policy. */
+extern const struct rf_choice rf_bond_modes[], rf_bond_hashes[];

@@ -51,13 +51,14 @@ struct rf_admin {
 
 struct rf_size_band { /* inclusive bounds in bytes; 0: open */
     uint64_t min, max;
+    uint64_t min_rounding, max_rounding; /* half the last digit of each bound as it was written: 0.05 TiB for "3.6T" */
 };
 
 struct rf_disk_match {
     struct rf_size_band size;
     enum rf_tristate rotational;
-    char *model, *serial, *wwn; /* exact, or with a trailing "*"; NULL: any */
-    char *transport;            /* "sata", "nvme", "virtio", "sas", "usb", …; NULL: any */
+    struct rf_texts model, serial, wwn, path; /* alternatives, each exact or with a trailing "*"; none: any */
+    char *transport;                          /* "sata", "nvme", "virtio", "sas", "usb", …; NULL: any */
 };
 
 #define RF_MAIN_POOL "main" /* the pool on the node's system disks */
@@ -140,7 +141,7 @@ struct rf_uplink {
     unsigned mtu, vlan;
     struct {
         struct rf_texts members; /* MAC addresses */
-        char *mode;
+        char *mode, *hash;
     } bond;
 };
 

@@ -6,7 +6,7 @@
 #include "base/core/units.h"
 #include "profiles/schema/patterns_backup.h"
 #include "profiles/schema/rule.h"
-#include "profiles/schema/timezone.h"
+#include "profiles/values/timezone.h"
 
 #include <arpa/inet.h>
 #include <string.h>

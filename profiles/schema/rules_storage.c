@@ -29,8 +29,19 @@ static void check_count(const struct rf_rule_run *run, const char *key, enum rf_
                        limits->disks_max, count, limits->disks_min);
 }
 
+/* Accepting it would suggest that the disks get ZFS. */
+static void refuse_raidz(const struct rf_rule_run *run, const char *key, const rf_node *written, enum rf_level level)
+{
+    if (written && written->kind == RF_NODE_TEXT && strpbrk(written->text, "zZ"))
+        rf_rule_report(run, key, "only a pool of kind `zfs` has RAIDZ; write `%s`, which survives as many failed disks",
+                       rf_level_name(level));
+}
+
 void rf_rule_level(const struct rf_rule_run *run)
 {
+    const rf_node *storage = rf_node_child(run->root, "storage");
+    if (storage && level_is_known(run) && !rf_node_child(run->root, "proxmox"))
+        refuse_raidz(run, "storage.level", rf_node_child(storage, "level"), run->profile->storage.level);
     if (level_is_known(run))
         check_count(run, "storage.disks.count", run->profile->storage.level, run->profile->storage.count);
 }
@@ -131,20 +142,22 @@ static void check_pool_keys(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_pool *pool = &run->profile->storage.pools[index];
     const rf_node *node = pool_node(run, index), *level = rf_node_child(node, "level");
+    const rf_node *monitors = rf_node_child(node, "monitors");
     const struct {
         const char *name;
         bool given;
-    } keys[] = {{"disks", rf_node_child(node, "disks")},
-                {"level", level && !rf_node_empty(level)},
-                {"server", pool->server},
-                {"path", pool->path},
-                {"share", pool->share},
-                {"target", pool->target},
-                {"wwn", pool->wwn},
-                {"monitors", pool->monitors_count},
-                {"ceph_pool", pool->ceph_pool},
-                {"user", pool->user},
-                {"encrypted", pool->encrypted}};
+    } keys[] = {
+        {"disks", rf_node_child(node, "disks")},
+        {"level", level && !rf_node_empty(level)},
+        {"server", pool->server},
+        {"path", pool->path},
+        {"share", pool->share},
+        {"target", pool->target},
+        {"wwn", pool->wwn},
+        {"monitors", monitors && !rf_node_empty(monitors) && (monitors->kind != RF_NODE_LIST || monitors->count)},
+        {"ceph_pool", pool->ceph_pool},
+        {"user", pool->user},
+        {"encrypted", pool->encrypted}};
     const struct pool_keys *valid = rf_pool_is_own_ceph(pool) ? &own_ceph_keys : &pool_keys[pool->kind];
     for (size_t i = 0; i < RF_COUNT(keys); i++) {
         rf_autofree char *path = pool_path(run, index, keys[i].name), *word = rf_format(" %s ", keys[i].name);
@@ -218,6 +231,8 @@ static void check_disks(const struct rf_rule_run *run, size_t index)
     rf_autofree char *spares = pool_path(run, index, "disks.spares");
     if (rf_rule_broken(run, level) || rf_rule_broken(run, count))
         return;
+    if (rf_pool_is_array(pool))
+        refuse_raidz(run, level, rf_node_child(pool_node(run, index), "level"), pool->level);
     if (rf_pool_is_own_ceph(pool))
         check_own_ceph(run, index);
     else if (pool->kind == RF_POOL_ZFS && pool->level == RF_LEVEL_RAID10 && pool->count % 2)

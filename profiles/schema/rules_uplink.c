@@ -61,8 +61,9 @@ static void check_member(const struct rf_rule_run *run, const struct rf_texts *m
 static void check_bond(const struct rf_rule_run *run, const struct rf_uplink *uplink)
 {
     const struct rf_texts *members = &uplink->bond.members;
-    if (uplink->bond.mode && !members->count && !rf_rule_broken(run, KEY "bond.members"))
-        rf_rule_report(run, KEY "bond.mode", "the bond has no NICs; list their MAC addresses in `members`");
+    if ((uplink->bond.mode || uplink->bond.hash) && !members->count && !rf_rule_broken(run, KEY "bond.members"))
+        rf_rule_report(run, uplink->bond.mode ? KEY "bond.mode" : KEY "bond.hash_policy",
+                       "the bond has no NICs; list their MAC addresses in `members`");
     if (members->count && uplink->match_mac)
         rf_rule_report(run, KEY "match.mac", "`bond.members` already selects the NICs; remove `match.mac`");
     for (size_t i = 0; i < members->count; i++)

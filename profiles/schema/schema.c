@@ -268,6 +268,13 @@ static const struct rf_field profile_rows[] = {
      .fallback_note = "`active-backup`",
      .help = "The bonding mode; `802.3ad` (LACP) must be configured on the switch too.",
      .example = "802.3ad"},
+    {.name = "network.uplink.bond.hash_policy",
+     .type = &rf_type_word,
+     .offset = PROFILE(network.uplink.bond.hash),
+     .choices = rf_bond_hashes,
+     .fallback_note = "`layer2`",
+     .help = "The bond's `xmit_hash_policy`. With `layer2`, all traffic to the router leaves through one NIC.",
+     .example = "layer3+4"},
     {.name = "network.proxy",
      .type = &rf_type_text,
      .offset = PROFILE(network.proxy),
@@ -328,6 +335,7 @@ static const struct rf_field profile_rows[] = {
      .offset = PROFILE(storage.level),
      .required = true,
      .choices = rf_level_choices,
+     .aliases = rf_level_aliases,
      .help = "The RAID level of the data array. `raid1` mirrors across all members; `raid5` and `raid6` survive the "
              "loss of any one or two members; `raid10` keeps two copies of each block; `single` is one disk without "
              "redundancy, which becomes a mirror if you add a disk and set `raid1`. The system array is always "

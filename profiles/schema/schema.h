@@ -72,6 +72,7 @@ struct rf_field {
     size_t offset; /* in the table's object */
     bool required;
     bool restricts;            /* a list whose absence admits everyone, so that a key without a value is a mistake */
+    bool never_empty;          /* the same, and no release has accepted it: such a key is an error */
     const char *fallback;      /* the default, as one would write it; NULL: zeroed */
     const char *fallback_note; /* the default in words where it is no fixed value; or NULL */
     const char *help;          /* one sentence (or two) for the reference and editors */
@@ -79,8 +80,9 @@ struct rf_field {
     uint64_t min, max;         /* of numbers and sizes; of lists: how many entries */
     const struct rf_pattern *pattern;
     const struct rf_choice *choices;
-    const struct rf_table *element; /* of rf_type_objects */
-    size_t count_offset;            /* of lists: the size_t beside the array */
+    const struct rf_choice *aliases; /* of rf_type_choice: other tools' words, which messages do not list; or NULL */
+    const struct rf_table *element;  /* of rf_type_objects */
+    size_t count_offset;             /* of lists: the size_t beside the array */
 };
 
 struct rf_table {

@@ -56,11 +56,12 @@ static void parse_texts(const struct rf_place *place, const rf_node *given)
 {
     const rf_node list = as_list(given), *node = &list;
     char ***texts = RF_TARGET(place->field, place->object);
-    if (!rf_list(place, node))
+    const bool single = place->field->never_empty && given->kind == RF_NODE_TEXT;
+    if ((single && !rf_scalar(place, given)) || !rf_list(place, node))
         return;
     for (size_t i = 0; i < node->count; i++) {
         struct rf_place entry = entry_place(place, i);
-        char *text = rf_take_text(&entry, &node->children[i]);
+        char *text = rf_take_text(single ? place : &entry, &node->children[i]);
         if (text)
             *(char **)rf_array_add(texts, count_of(place->field, place->object), sizeof(*texts)) = text;
         free((char *)entry.path);
@@ -84,7 +85,8 @@ static json_t *list_schema(const struct rf_field *field, json_t *items)
 static json_t *schema_texts(const struct rf_table *table, const struct rf_field *field)
 {
     (void)table;
-    return rf_schema_or_single(list_schema(field, rf_schema_pattern(field->pattern)));
+    json_t *item = rf_schema_pattern(field->pattern), *list = list_schema(field, item);
+    return field->never_empty ? json_pack("{s[Oo]}", "anyOf", item, list) : rf_schema_or_single(list);
 }
 
 static char *describe_texts(const struct rf_field *field)
@@ -169,6 +171,6 @@ const struct rf_type rf_type_objects = {"objects", parse_objects, release_object
 bool rf_field_may_be_empty(const struct rf_field *field)
 {
     const struct rf_type *type = field->type;
-    return !field->required &&
+    return !field->required && !field->never_empty &&
            (type == &rf_type_group || type == &rf_type_texts || type == &rf_type_objects || type == &rf_type_free);
 }

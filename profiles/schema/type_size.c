@@ -11,6 +11,18 @@
  * The nearest sizes on sale (480/500/512 GB) differ by 2.4 %. */
 #define SOLD_AS_PERCENT 1
 
+#define DIGITS "0123456789"
+
+/* Proxmox VE writes memory in MiB and disks in GiB, and `lsblk --bytes` in bytes. */
+static const char *likely_unit(const struct rf_field *field, const char *number)
+{
+    const double value = strtod(number, NULL);
+    const bool server = strncmp(field->name, "requires.", strlen("requires.")) == 0;
+    if (value >= (double)(16 * RF_MIB))
+        return "B";
+    return strcmp(rf_field_key(field), "memory") == 0 && value >= (server ? 2048 : 256) ? "MiB" : "GB";
+}
+
 /* One size out of a text of the profile; -1 with a problem. */
 static int take_size(const struct rf_place *place, const rf_node *node, const char *text, uint64_t *ret_bytes)
 {
@@ -24,7 +36,10 @@ static int take_size(const struct rf_place *place, const rf_node *node, const ch
         return 0;
     }
     rf_autofree char *wrong = rf_error_text(err), *whole = rf_shown(node->text);
-    if (place->field->type == &rf_type_band && strstr(wrong, RF_NOT_A_SIZE))
+    if (*shown && !shown[strspn(shown, DIGITS)] && !strstr(wrong, RF_NOT_A_SIZE))
+        rf_place_problem(place, node, "\"%s\" has no unit; write for example \"%s %s\"", shown, shown,
+                         likely_unit(place->field, shown));
+    else if (place->field->type == &rf_type_band && strstr(wrong, RF_NOT_A_SIZE))
         rf_place_problem(place, node,
                          "\"%s\" is not a size range; write for example \">= 1 TB\", \"<= 5 TB\", \"1 TB .. 5 TB\" or "
                          "\"4 TB\"",
@@ -71,6 +86,20 @@ static const char *skip_blanks(const char *text)
     return text + strspn(text, " ");
 }
 
+/* Half the last digit of a valid size. lsblk rounds to one decimal place, and writes "2T" for 2.0 TiB. */
+static uint64_t rounding_of(const char *text)
+{
+    rf_autofree char *size = rf_spell_trimmed(text);
+    const char *point = size + strspn(size, DIGITS);
+    const size_t places = *point == '.' || *point == ',' ? strspn(point + 1, DIGITS) : 0;
+    const char *unit = places ? point + 1 + places : point;
+    rf_autofree char *half = rf_format("0.%.*s5%s", (int)(places ?: 1), "000000", unit);
+    uint64_t bytes = 0;
+    if (places > 2 || (!places && strlen(unit) > 1))
+        return 0;
+    return rf_parse_size(half, &bytes, NULL) == 0 ? bytes : 0;
+}
+
 /* "1 TB .. 5 TB": both ends belong to it. */
 static int take_range(const struct rf_place *place, const rf_node *node, const char *dots,
                       struct rf_size_band *ret_band)
@@ -87,7 +116,7 @@ static int take_range(const struct rf_place *place, const rf_node *node, const c
                          low);
         return -1;
     }
-    *ret_band = band;
+    *ret_band = (struct rf_size_band){band.min, band.max, rounding_of(low), rounding_of(dots + 2)};
     return 0;
 }
 
@@ -108,6 +137,7 @@ static int take_band(const struct rf_place *place, const rf_node *node, const ch
     uint64_t tolerance = bytes / 100 * SOLD_AS_PERCENT;
     ret_band->min = least ? bytes : most ? 0 : bytes - tolerance;
     ret_band->max = most ? bytes : least ? 0 : bytes + tolerance;
+    ret_band->min_rounding = ret_band->max_rounding = rounding_of(text + (least || most ? 2 : 0));
     return 0;
 }
 

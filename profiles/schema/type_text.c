@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#define DIGITS "0123456789"
+
 void rf_release_text(const struct rf_field *field, void *object)
 {
     char **target = RF_TARGET(field, object);
@@ -58,13 +60,33 @@ static char *choices_text(const struct rf_field *field)
     return text;
 }
 
+/* One character tells `raid1` from `raid10` and `xfs` from `zfs`, so a near miss of those is no typo. */
+static bool may_be_typo(const char *text, const char *name)
+{
+    if (strcasestr(name, text))
+        return !strpbrk(text, DIGITS);
+    return strlen(name) > 3 && !strpbrk(name, DIGITS) && !strpbrk(text, DIGITS);
+}
+
 static const char *suggest_choice(const struct rf_field *field, const char *text)
 {
     size_t count = 0;
     rf_autofree const char **names = NULL;
     for (const struct rf_choice *choice = field->choices; choice->name; choice++)
         *(const char **)rf_array_add(&names, &count, sizeof(*names)) = choice->name;
-    return strlen(text) > 2 ? rf_suggest(text, names, count) : NULL; /* `us` is no typo of `es` */
+    const char *near = strlen(text) > 2 ? rf_suggest(text, names, count) : NULL; /* `us` is no typo of `es` */
+    for (size_t i = 0; near && i < count; i++)
+        if (names[i] != near && strcasestr(names[i], text))
+            return NULL;
+    return near && may_be_typo(text, near) ? near : NULL;
+}
+
+static const struct rf_choice *find_choice(const struct rf_choice *choices, const char *text)
+{
+    for (; choices && choices->name; choices++)
+        if (rf_spell_is_choice(text, choices->name))
+            return choices;
+    return NULL;
 }
 
 /* The choice that is written there, or NULL with a problem. */
@@ -75,9 +97,10 @@ static const struct rf_choice *take_choice(const struct rf_place *place, const r
     const char *text = rf_scalar(place, node);
     if (!text)
         return NULL;
-    for (const struct rf_choice *choice = place->field->choices; choice->name; choice++)
-        if (rf_spell_is_choice(text, choice->name))
-            return choice;
+    const struct rf_choice *found =
+        find_choice(place->field->choices, text) ?: find_choice(place->field->aliases, text);
+    if (found)
+        return found;
     rf_autofree char *shown = rf_shown(text);
     rf_autofree char *choices = choices_text(place->field);
     const char *meant = suggest_choice(place->field, text);
@@ -106,7 +129,14 @@ static json_t *schema_choices(const struct rf_table *table, const struct rf_fiel
     rf_autojson json_t *names = json_array();
     for (const struct rf_choice *choice = field->choices; choice->name; choice++)
         json_array_append_new(names, json_string(choice->name));
-    return rf_schema_choices(names);
+    json_t *schema = rf_schema_choices(names);
+    json_array_clear(names);
+    for (const struct rf_choice *alias = field->aliases; alias && alias->name; alias++)
+        json_array_append_new(names, json_string(alias->name));
+    rf_autojson json_t *aliases = field->aliases ? rf_schema_choices(names) : NULL;
+    if (aliases) /* only their pattern, so that editors do not offer them */
+        json_array_append(json_object_get(schema, "anyOf"), json_array_get(json_object_get(aliases, "anyOf"), 1));
+    return schema;
 }
 
 const struct rf_type rf_type_word = {"word", parse_word, rf_release_text, schema_choices, choices_text};

@@ -76,6 +76,7 @@ char *rf_uplink_describe(const struct rf_uplink *uplink)
     add_number(&text, "VLAN", uplink->vlan);
     add_list(&text, "bond", &uplink->bond.members);
     add(&text, "mode", uplink->bond.mode);
+    add(&text, "hash policy", uplink->bond.hash);
     return text ? text : rf_strdup(RF_UPLINK_DEFAULT);
 }
 

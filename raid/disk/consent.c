@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "profiles/values/storage_names.h"
 #include "raid/disk/foreign.h"
 #include "raid/disk/holder.h"
 #include "raid/disk/steps.h"
@@ -21,7 +22,7 @@ struct rf_consent {
 /* A bus path names a slot and not a disk, so it is accepted only if there is no better name. */
 static bool is_called(const rf_machine *machine, const struct rf_disk *disk, const char *name)
 {
-    if ((disk->serial && strcmp(disk->serial, name) == 0) || (disk->wwn && strcmp(disk->wwn, name) == 0))
+    if ((disk->serial && strcmp(disk->serial, name) == 0) || rf_wwn_equal(disk->wwn, name))
         return true;
     if (!disk->by_path || strcmp(disk->by_path, name) != 0)
         return false;
@@ -226,7 +227,7 @@ static void give(const rf_profile *profile, const rf_machine *machine, const str
 static bool is_lun(const rf_profile *profile, const char *name)
 {
     for (size_t i = 0; i < profile->storage.pools_count; i++)
-        if (strcasecmp(profile->storage.pools[i].wwn ?: "", name) == 0)
+        if (rf_wwn_equal(profile->storage.pools[i].wwn, name))
             return true;
     return false;
 }

@@ -4,6 +4,8 @@
 #include "base/core/ident.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "raid/disk/conditions.h"
+#include "raid/disk/division.h"
 #include "raid/disk/layout.h"
 #include "raid/inventory/inventory.h"
 
@@ -76,138 +78,12 @@ rf_profile rf_pool_view(const rf_profile *profile, const struct rf_pool *pool, c
     return view;
 }
 
-/* Each check returns why the disk does not match, or NULL. */
-
-static char *check_identity(const rf_profile *profile, const struct rf_disk *disk)
-{
-    (void)profile;
-    return disk->serial || disk->wwn || disk->by_path
-               ? NULL
-               : rf_strdup("has no serial number, WWN or bus path to identify it");
-}
-
-/* A consent that was given to create a pool must not wipe it later. */
-static char *check_pool(const rf_profile *profile, const struct rf_disk *disk)
-{
-    const char *pool = rf_disk_pool_name(profile->node.id, disk);
-    return pool ? rf_format("belongs to pool %s", pool) : NULL;
-}
-
-static char *check_use(const rf_profile *profile, const struct rf_disk *disk)
-{
-    if (!disk->in_use || starts_with(disk->in_use, RF_USE_HOLDER))
-        return NULL;
-    bool never = starts_with(disk->in_use, RF_USE_UNREADABLE) || starts_with(disk->in_use, RF_USE_MEDIUM);
-    if (!never && rf_disk_member(profile->node.id, disk))
-        return NULL;
-    return never ? rf_strdup(disk->in_use) : rf_format("in use: %s", disk->in_use);
-}
-
-static char *check_writable(const rf_profile *profile, const struct rf_disk *disk)
-{
-    if (disk->read_only)
-        return rf_strdup("read-only");
-    const char *asked = profile->storage.match.transport;
-    bool usb = asked && strcmp(asked, "usb") == 0;
-    return disk->removable && !usb ? rf_strdup("removable") : NULL;
-}
-
-/* A plain size ("4 TB") is parsed into a band that includes the tolerance already. */
-static struct rf_size_band with_tolerance(struct rf_size_band band)
-{
-    const uint64_t half = (band.max - band.min) / 2;
-    if (band.min && band.max && half == rf_size_tolerance(band.min + half))
-        return band;
-    return (struct rf_size_band){band.min - rf_size_tolerance(band.min), band.max + rf_size_tolerance(band.max)};
-}
-
-/* The node's own disks keep matching: they may have been chosen with tolerance, or enlarged since. */
-static char *check_size(const rf_profile *profile, const struct rf_disk *disk, bool tolerant)
-{
-    const struct rf_size_band asked = profile->storage.match.size;
-    const struct rf_size_band band = tolerant || rf_disk_member(profile->node.id, disk) ? with_tolerance(asked) : asked;
-    const bool small = disk->size < band.min;
-    const bool large = band.max && disk->size > band.max && !rf_disk_committed(profile->node.id, disk);
-    if (!small && !large)
-        return NULL;
-    const uint64_t limit = small ? asked.min : asked.max;
-    rf_autofree char *have = rf_size_text_versus(disk->size, limit);
-    rf_autofree char *bound = rf_size_text_versus(limit, disk->size);
-    return rf_format("size %s is %s %s", have, small ? "below" : "above", bound);
-}
-
-static char *check_size_exact(const rf_profile *profile, const struct rf_disk *disk)
-{
-    return check_size(profile, disk, false);
-}
-
-static char *check_size_tolerant(const rf_profile *profile, const struct rf_disk *disk)
-{
-    return check_size(profile, disk, true);
-}
-
-static char *check_rotational(const rf_profile *profile, const struct rf_disk *disk)
-{
-    enum rf_tristate asked = profile->storage.match.rotational;
-    if (asked == RF_ANY || (asked == RF_YES && disk->rotational == RF_ROTATIONAL_YES) ||
-        (asked == RF_NO && disk->rotational == RF_ROTATIONAL_NO))
-        return NULL;
-    if (disk->rotational == RF_ROTATIONAL_UNKNOWN)
-        return rf_strdup("does not report whether it is rotational");
-    return rf_strdup(asked == RF_YES ? "not rotational" : "rotational");
-}
-
-static bool text_matches(const char *pattern, const char *text)
-{
-    size_t length = strlen(pattern);
-    if (length && pattern[length - 1] == '*')
-        return strncmp(pattern, text, length - 1) == 0;
-    return strcmp(pattern, text) == 0;
-}
-
-static char *check_texts(const rf_profile *profile, const struct rf_disk *disk)
-{
-    const struct rf_disk_match *match = &profile->storage.match;
-    const struct {
-        const char *name, *asked, *has;
-    } texts[] = {{"model", match->model, disk->model},
-                 {"serial", match->serial, disk->serial},
-                 {"wwn", match->wwn, disk->wwn},
-                 {"transport", match->transport, disk->transport}};
-    for (size_t i = 0; i < RF_COUNT(texts); i++) {
-        if (texts[i].asked && !texts[i].has)
-            return rf_format("has no %s", texts[i].name);
-        if (texts[i].asked && !text_matches(texts[i].asked, texts[i].has))
-            return rf_format("%s \"%s\" is not \"%s\"", texts[i].name, texts[i].has, texts[i].asked);
-    }
-    return NULL;
-}
-
-static char *reason_against(const rf_profile *profile, const struct rf_disk *disk, bool tolerant)
-{
-    char *(*const checks[])(const rf_profile *profile, const struct rf_disk *disk) = {
-        check_pool,
-        check_use,
-        check_writable,
-        check_identity,
-        tolerant ? check_size_tolerant : check_size_exact,
-        check_rotational,
-        check_texts,
-    };
-    for (size_t i = 0; i < RF_COUNT(checks); i++) {
-        char *reason = checks[i](profile, disk); /* cppcheck-suppress uninitvar ; misreads the array's declaration */
-        if (reason)
-            return reason;
-    }
-    return NULL;
-}
-
 bool rf_disk_suits_a_pool(const rf_profile *profile, const struct rf_disk *disk)
 {
     for (size_t i = 0; i < profile->storage.pools_count; i++) {
         rf_autofree char *id = rf_pool_id(profile->node.id, profile->storage.pools[i].name);
         const rf_profile view = rf_pool_view(profile, &profile->storage.pools[i], id);
-        rf_autofree char *reason = reason_against(&view, disk, true);
+        rf_autofree char *reason = rf_disk_mismatch(&view, disk, true);
         if (!reason && rf_pool_has_disks(&profile->storage.pools[i]))
             return true;
     }
@@ -221,23 +97,16 @@ static int row_order(const void *left, const void *right)
     return order ? order : strcmp(a->disk->name, b->disk->name); /* for the table only: twins are never chosen */
 }
 
-static size_t exact_matches(const rf_profile *profile, const rf_machine *machine)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < machine->disks_count; i++) {
-        rf_autofree char *reason = reason_against(profile, &machine->disks[i], false);
-        count += !reason;
-    }
-    return count;
-}
-
 static void make_rows(const rf_profile *profile, const rf_machine *machine, struct rf_match *match)
 {
-    const bool tolerant = exact_matches(profile, machine) < rf_profile_disks(profile);
+    const bool tolerant = rf_disks_need_tolerance(profile, machine);
+    rf_autofree const struct rf_pool **pools = rf_disks_divide(profile, machine);
     for (size_t i = 0; i < machine->disks_count; i++) {
         struct rf_match_row *row = rf_array_add(&match->rows, &match->count, sizeof(*row));
         row->disk = &machine->disks[i];
-        row->reason = reason_against(profile, row->disk, tolerant);
+        row->reason = rf_disk_mismatch(profile, row->disk, tolerant);
+        if (!row->reason && pools[i])
+            row->reason = rf_format("reserved for pool %s", pools[i]->name);
     }
     if (match->count)
         qsort(match->rows, match->count, sizeof(*match->rows), row_order);
@@ -312,7 +181,7 @@ static char *medium_advice(const rf_profile *profile, const struct rf_match *mat
         if (!disk.in_use || !starts_with(disk.in_use, RF_USE_MEDIUM))
             continue;
         disk.in_use = NULL;
-        rf_autofree char *reason = reason_against(profile, &disk, true);
+        rf_autofree char *reason = rf_disk_mismatch(profile, &disk, true);
         if (!reason && disk.size > RF_LAYOUT_SYSTEM_MIN + RF_LAYOUT_DATA_MIN)
             return rf_format("%s is the installation medium: " RF_MEDIUM_REMEDY, disk.name);
     }
@@ -330,6 +199,14 @@ static char *composition(const rf_profile *profile)
                    : rf_strdup("");
 }
 
+static bool overlaps_a_pool(const rf_profile *profile, const struct rf_match *match)
+{
+    for (size_t i = 0; i < match->chosen_count; i++)
+        if (rf_disk_suits_a_pool(profile, match->chosen[i]))
+            return true;
+    return false;
+}
+
 static void report_number(const rf_profile *profile, const struct rf_match *match, rf_problems *problems)
 {
     unsigned asked = rf_profile_disks(profile), ours = 0;
@@ -342,7 +219,10 @@ static void report_number(const rf_profile *profile, const struct rf_match *matc
         : profile->storage.missing
             ? "narrow storage.disks.match, or remove storage.missing if the missing disk is now present"
         : ours ? "remove the disk being replaced, or narrow storage.disks.match to the intended disks"
-               : "narrow storage.disks.match to the intended disks";
+        : overlaps_a_pool(profile, match)
+            ? "they are divided among the system and its pools only if they are equal and the counts add up; correct "
+              "the counts, or narrow storage.disks.match, for example with a list in `serial`"
+            : "narrow storage.disks.match to the intended disks";
     rf_autofree char *table = rf_match_table(profile->node.id, match->machine, match->rows, match->count);
     rf_autofree char *parts = composition(profile);
     rf_problem(problems, "storage.disks", "the profile requires %u disk%s%s, but %zu of %zu match; %s%s", asked,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * Which disks a profile means. Disks are chosen by what they are, exactly as many as asked; a property that a disk does not
- * have does not match, and more matches than asked stop as surely as fewer. Pure.
+ * have does not match, and more matches than asked stop as surely as fewer, unless pools take the others
+ * (raid/disk/division.h). Pure.
  */
 #pragma once
 

@@ -8,6 +8,7 @@
 #include "base/core/units.h"
 #include "raid/inventory/inventory.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -92,10 +93,30 @@ static char *wwn_of(const char *sysroot, const char *name, const char *record)
     return udev_value(record, "ID_WWN");
 }
 
+/* udev writes blanks and other special characters as "\x20". */
+static char *udev_decoded(const char *record, const char *key)
+{
+    char *text = udev_value(record, key), *out = text;
+    for (const char *at = text; at && *at; at++) {
+        unsigned char byte;
+        int length = 0;
+        const bool escaped = sscanf(at, "\\x%2hhx%n", &byte, &length) == 1;
+        *out++ = escaped ? (char)byte : *at;
+        at += escaped ? length - 1 : 0;
+    }
+    if (text)
+        *out = '\0';
+    return rf_clean_text(text);
+}
+
+/* sysfs has only the first 16 characters of a SATA disk's model. */
 static char *model_of(const char *sysroot, const char *name, const char *record)
 {
-    char *model = rf_sys_text(sysroot, "/sys/block/%s/device/model", name);
-    return model ? model : udev_value(record, "ID_MODEL");
+    rf_autofree char *model = rf_sys_text(sysroot, "/sys/block/%s/device/model", name);
+    rf_autofree char *full = udev_decoded(record, "ID_MODEL_ENC");
+    if (!model)
+        return udev_value(record, "ID_MODEL");
+    return full && strncmp(full, model, strlen(model)) == 0 ? RF_STEAL(full) : RF_STEAL(model);
 }
 
 /* The first row whose text stands in the device's path in /sys: USB bridges hang SCSI disks below an usb path, and libata

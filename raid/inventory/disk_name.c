@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "profiles/schema/patterns.h"
+#include "profiles/values/storage_names.h"
 
 #include <string.h>
 
@@ -88,7 +89,8 @@ static bool is_shared(const rf_machine *machine, const struct rf_disk *disk, con
 {
     for (size_t i = 0; machine && i < machine->disks_count; i++) {
         const struct rf_disk *other = &machine->disks[i];
-        if (other != disk && (same(name, other->serial) || same(name, other->wwn) || same(name, other->by_path)))
+        if (other != disk &&
+            (same(name, other->serial) || rf_wwn_equal(name, other->wwn) || same(name, other->by_path)))
             return true;
     }
     return false;
@@ -129,4 +131,9 @@ char *rf_disk_label_qualified(const struct rf_disk *disk, enum rf_disk_qualifier
 char *rf_disk_label_in(const rf_machine *machine, const struct rf_disk *disk)
 {
     return rf_disk_label_qualified(disk, rf_disk_qualifier(machine, disk));
+}
+
+bool rf_disks_share_a_drive(const struct rf_disk *one, const struct rf_disk *other)
+{
+    return same(one->transport, "nvme") && same(other->transport, "nvme") && same(one->serial, other->serial);
 }

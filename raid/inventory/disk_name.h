@@ -36,3 +36,6 @@ char *rf_disk_label_qualified(const struct rf_disk *disk, enum rf_disk_qualifier
 
 /* The label with the qualifier that the disk needs in this machine. */
 char *rf_disk_label_in(const rf_machine *machine, const struct rf_disk *disk);
+
+/* Whether both are namespaces of one NVMe drive. */
+bool rf_disks_share_a_drive(const struct rf_disk *one, const struct rf_disk *other);

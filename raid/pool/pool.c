@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "raid/array/plan_array.h"
 #include "raid/disk/consent.h"
+#include "raid/disk/division.h"
 #include "raid/disk/foreign.h"
 #include "raid/inventory/inventory.h"
 
@@ -38,8 +39,9 @@ static void take_main(struct owners *owners, const rf_profile *profile, const rf
 {
     rf_autoproblems rf_problems reported_elsewhere = {0};
     rf_automatch struct rf_match match = {0};
+    rf_autofree const struct rf_pool **shares = rf_disks_divide(profile, machine);
     for (size_t i = 0; i < machine->disks_count; i++) {
-        const char *pool = rf_disk_pool_name(profile->node.id, &machine->disks[i]);
+        const char *pool = shares[i] ? shares[i]->name : rf_disk_pool_name(profile->node.id, &machine->disks[i]);
         owners->names[i] = pool ? rf_format("pool %s", pool) : NULL;
     }
     rf_match_disks(profile, machine, &match, &reported_elsewhere);
@@ -96,7 +98,7 @@ static void match_pool(const rf_profile *profile, const rf_machine *machine, str
     rest.disks = disks;
     for (size_t i = 0; i < machine->disks_count; i++) {
         disks[i] = machine->disks[i];
-        if (owners->names[i] && !rf_disk_member(id, &disks[i]))
+        if (owners->names[i] && strcmp(owners->names[i], owner) != 0 && !rf_disk_member(id, &disks[i]))
             disks[i].in_use = owners->names[i];
     }
     rf_match_disks(&view, &rest, &match, &found);

@@ -191,6 +191,7 @@ static void add_zfs_pool(const struct rf_disk_pool *pool, const rf_machine *mach
     if (!pool->present)
         return;
     add(plan, &rf_step_zfs_online, pool->present, "online", "Bring returned disks online")->done = true;
+    add(plan, &rf_step_zfs_cached, pool->present, "direct-io", "Disable direct I/O")->done = true;
     add_separate_keys(pool->present, plan);
     add(plan, &rf_step_zfs_shape, pool, "shape", "Compare the zpool with the profile")->done = true;
     if (add_separate_disks(pool, machine, ask, plan, waiting)) {

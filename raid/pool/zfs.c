@@ -51,7 +51,8 @@ static int create_apply(struct rf_step_env *env, const void *arg, rf_error **err
     if (imported && rf_run_argv(env->runner, RF_ARGV("zpool", "export", layout->images.group), err) < 0)
         return -1;
     rf_argv_list(&argv, RF_ARGV("zpool", "create", "-f", "-oashift=12", "-oautotrim=on", "-ocachefile=none", "-mlegacy",
-                                "-Ocompression=lz4", "-Orecordsize=64k", "-Oatime=off", layout->images.group));
+                                "-Ocompression=lz4", "-Orecordsize=64k", "-Oatime=off", "-Odirect=disabled",
+                                layout->images.group));
     for (size_t i = 0; i < layout->disks_count; i++) {
         if (i % width == 0 && vdev_types[pool->asked->level])
             rf_argv_add(&argv, vdev_types[pool->asked->level]);
@@ -129,6 +130,23 @@ static enum rf_probe shape_probe(struct rf_step_env *env, const void *arg, rf_er
     return RF_PROBE_ERROR;
 }
 
+/* QEMU opens images with O_DIRECT. If ZFS honours that, reads bypass its cache, and a write fails if the guest changes
+ * its buffer meanwhile. */
+static enum rf_probe cached_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const rf_layout *layout = arg;
+    rf_autofree char *value = NULL;
+    if (rf_run_output(env->runner, RF_ARGV("zfs", "get", "-Hovalue", "direct", layout->images.group), &value, err) < 0)
+        return RF_PROBE_ERROR;
+    return strncmp(value, "disabled", strlen("disabled")) == 0 ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+static int cached_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const rf_layout *layout = arg;
+    return rf_run_argv(env->runner, RF_ARGV("zfs", "set", "direct=disabled", layout->images.group), err);
+}
+
 static const char *pool_of(const struct rf_layout_disk *disk)
 {
     return strrchr(disk->node_id, '/') + 1;
@@ -199,3 +217,4 @@ const struct rf_step_ops rf_step_zfs_create = {.name = "zpool", .apply = create_
 const struct rf_step_ops rf_step_zfs_shape = {.name = "zpool-shape", .probe = shape_probe};
 const struct rf_step_ops rf_step_zfs_replace = {.name = "zpool-replace", .apply = replace_apply};
 const struct rf_step_ops rf_step_zfs_online = {.name = "zpool-online", .apply = online_apply};
+const struct rf_step_ops rf_step_zfs_cached = {"zfs-direct-io", cached_probe, cached_apply, NULL};

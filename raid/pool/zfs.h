@@ -21,3 +21,6 @@ extern const struct rf_step_ops rf_step_zfs_replace;
 
 /* Makes ZFS release lost disks, and use those that have returned. Argument: rf_layout. */
 extern const struct rf_step_ops rf_step_zfs_online;
+
+/* Sets direct=disabled on a zpool that lacks it. Argument: its rf_layout. */
+extern const struct rf_step_ops rf_step_zfs_cached;

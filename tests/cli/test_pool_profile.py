@@ -48,7 +48,7 @@ def test_the_node_creates_the_pool_before_its_guests(plan):
     ([BULK | {"kind": "zfs", "level": "raid10", "disks": {"count": 5}}], BOX, 3, "an even number"),
     ([{"name": "bulk", "kind": "lvm-thin"}], BOX, 2, "is required for a pool of kind `lvm-thin`"),
     ([{"name": "nas", "kind": "nfs", "server": "nas"}], BOX, 0, "storage.pools[0].path"),
-    ([NAS | {"server": "192.0.2.500"}], BOX, 0, "IPv4 address"),
+    ([NAS | {"server": "192.0.2.500"}], BOX, 0, "IP address"),
     ([{"name": "nas", "kind": "smb", "server": "nas", "share": "a", "user": "a,uid=0"}], BOX, 0, "user name"),
     ([SAN | {"encrypted": True}], BOX, 0, "`encrypted: false`"),
     ([SAN, SAN | {"name": "second"}], BOX, 0, "the same directory or LUN"),

@@ -87,7 +87,7 @@ static inline char *replan(struct fixture *self)
     free(self->machine->firmware); /* a BIOS takes no sectors of 4 KiB */
     self->machine->firmware = rf_strdup("uefi");
     rf_profile profile = {.node = {.id = self->node}, .storage = {.count = 1, .level = RF_LEVEL_SINGLE}};
-    profile.storage.match.serial = self->serial;
+    profile.storage.match.serial = (struct rf_texts){&self->serial, 1};
     profile.storage.foreign.wipe = &self->serial;
     profile.storage.foreign.wipe_count = self->consent;
     rf_autoproblems rf_problems problems = {0};

@@ -81,7 +81,8 @@ static void levels(void **state)
     assert_said("a", "10.0.0.0/24", "level: raid5, disks: {count: 25}", "", "25 is out of range; write 1 to 24");
     rf_autofree char *said =
         problems("a", "10.0.0.0/24", "level: raid7, disks: {count: 1}", ""); /* no second complaint */
-    assert_string_equal(said, "storage.level: unknown value \"raid7\"; did you mean `raid1`?\n");
+    assert_string_equal(
+        said, "storage.level: unknown value \"raid7\"; write `single`, `raid1`, `raid5`, `raid6` or `raid10`\n");
 }
 
 /* Each level takes its default, its least and its most. */

@@ -35,6 +35,8 @@ static void run(struct fixture *self)
     rf_match_disks(&self->profile, self->machine, &self->match, &self->problems);
 }
 
+#define TEXTS(text) ((struct rf_texts){(char *[]){(char *)text}, 1})
+
 static void order_is_identity(void **state)
 {
     FIXTURE(self);
@@ -97,10 +99,10 @@ static void missing_property_does_not_match(void **state)
     self.profile.storage.match.rotational = RF_NO;
     run(&self);
     assert_problem(&self.problems, "no: does not report whether it is rotational");
-    self.profile.storage.match = (struct rf_disk_match){.model = "*"};
+    self.profile.storage.match = (struct rf_disk_match){.model = TEXTS("*")};
     run(&self);
     assert_problem(&self.problems, "no: has no model");
-    self.profile.storage.match = (struct rf_disk_match){.wwn = "0x5*"};
+    self.profile.storage.match = (struct rf_disk_match){.wwn = TEXTS("0x5*")};
     run(&self);
     assert_problem(&self.problems, "no: has no wwn");
 }
@@ -111,11 +113,11 @@ static void texts_are_exact_or_prefixes(void **state)
     add_disk(self.machine, "vda", "ABC1", TB);
     add_disk(self.machine, "vdb", "ABC12", TB);
     self.profile.storage.count = 1;
-    self.profile.storage.match.serial = "ABC1";
+    self.profile.storage.match.serial = TEXTS("ABC1");
     run(&self);
     assert_int_equal(self.match.chosen_count, 1);
     self.profile.storage.count = 2;
-    self.profile.storage.match.serial = "ABC*";
+    self.profile.storage.match.serial = TEXTS("ABC*");
     run(&self);
     assert_int_equal(self.match.chosen_count, 2);
 }
@@ -125,10 +127,10 @@ static void size_band_is_inclusive(void **state)
     FIXTURE(self);
     add_disk(self.machine, "vda", "S1", TB);
     add_disk(self.machine, "vdb", "S2", 2 * TB);
-    self.profile.storage.match.size = (struct rf_size_band){TB, 2 * TB};
+    self.profile.storage.match.size = (struct rf_size_band){.min = TB, .max = 2 * TB};
     run(&self);
     assert_int_equal(self.match.chosen_count, 2);
-    self.profile.storage.match.size = (struct rf_size_band){TB + TB / 50, 2 * TB - TB / 25};
+    self.profile.storage.match.size = (struct rf_size_band){.min = TB + TB / 50, .max = 2 * TB - TB / 25};
     run(&self);
     assert_problem(&self.problems, "is below");
     assert_problem(&self.problems, "is above");

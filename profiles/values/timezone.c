@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "profiles/schema/timezone.h"
+#include "profiles/values/timezone.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* A place that does not exist is found before anything is written, not when the node is configured. */
 #include "base/core/file.h"
-#include "profiles/schema/timezone.h"
+#include "profiles/values/timezone.h"
 #include "tests/unit/unit.h"
 
 struct database {
