@@ -22,9 +22,10 @@ enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60, S
 #define DAMAGED RF_RESTIC_DAMAGED "; use another backup, and see " RF_DOCS "/how-to/backup.md#repair-a-repository"
 #define FULL "the repository is full; free space there or remove old backups"
 #define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
-#define SFTP                                                                                                           \
-    "cannot log in by SFTP; check the server, the key that 'richtfest backup login' prints, and whether the "          \
-    "server's host key has changed (" RF_DOCS "/how-to/office.md#back-up-to-a-nas)"
+#define SFTP "cannot log in by SFTP; check the server, and the key that 'richtfest backup login' prints"
+#define HOST_KEY                                                                                                       \
+    "the SFTP server's host key has changed, so it may be another machine, and nothing was sent to it; see " RF_DOCS   \
+    "/how-to/backup.md#a-changed-host-key"
 #define UNREACHABLE "the repository is unreachable; check its server and the network"
 
 struct list {
@@ -46,6 +47,8 @@ static const char *const readers[] = {"cat", "check", "diff",    "dump",      "f
 static const struct {
     const char *text, *cause;
 } causes[] = {
+    {"Host key verification failed", HOST_KEY},
+    {"HOST IDENTIFICATION HAS CHANGED", HOST_KEY},
     {"no space left", FULL},
     {"Insufficient Storage", FULL},
     {"quota exceeded", FULL},

@@ -196,6 +196,7 @@ static void append_outward(char **text, const rf_node_model *model)
                     "    chain outward {\n"
                     "        ip daddr 169.254.0.0/16 reject with icmp admin-prohibited comment \"link-local\"\n"
                     "        ip daddr . tcp dport @" RF_PROTECTED_SET " reject with tcp reset\n"
+                    "        ip daddr . udp dport @" RF_PROTECTED_SET " reject with icmp admin-prohibited\n"
                     "        accept\n");
 }
 
@@ -303,7 +304,8 @@ static char *body(const rf_node_model *model, size_t table)
 static const struct rf_ruleset ruleset = {
     .path = RF_ISOLATION_FILE,
     .tables = (const char *const[]){"inet richtfest_guests", "bridge richtfest_guests", NULL},
-    .body = body};
+    .body = body,
+    .tail = RF_PROTECTED_INCLUDE};
 
 char *rf_isolation_text(const rf_node_model *model)
 {

@@ -1,20 +1,30 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/network/protected.h"
 
+#include "base/core/config_file.h"
+#include "base/core/file.h"
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "base/http/fetch.h"
 #include "postinstall/network/sources.h"
+#include "profiles/schema/patterns_backup.h"
+#include "profiles/values/storage_names.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <string.h>
 
+enum { FILE_MAX = 1 << 20, HTTPS_PORT = 443 };
+
 static void add_service(json_t *hosts, const char *host, int port)
 {
     if (!json_object_get(hosts, host))
         json_object_set_new(hosts, host, json_array());
-    json_array_append_new(json_object_get(hosts, host), json_integer(port));
+    json_t *ports = json_object_get(hosts, host);
+    for (size_t i = 0; i < json_array_size(ports); i++)
+        if (json_integer_value(json_array_get(ports, i)) == port)
+            return;
+    json_array_append_new(ports, json_integer(port));
 }
 
 static void add_member(json_t *hosts, const char *endpoint)
@@ -34,6 +44,42 @@ static void add_tang(json_t *hosts, const char *url)
     add_service(hosts, host, port ? atoi(port) : strncmp(url, "https:", strlen("https:")) == 0 ? 443 : 80);
 }
 
+static void add_server(json_t *hosts, const char *server, unsigned usual_port)
+{
+    rf_autofree char *host = rf_server_host(server);
+    add_service(hosts, host, (int)rf_server_port(server, usual_port));
+}
+
+static void add_monitors(json_t *hosts, const struct rf_pool *pool)
+{
+    rf_autofree char *list = rf_pool_server(pool);
+    for (char *rest = list, *monitor; (monitor = strsep(&rest, ","));) {
+        add_server(hosts, rf_monitor_server(monitor), RF_CEPH_V2_PORT);
+        add_server(hosts, rf_monitor_server(monitor), RF_CEPH_V1_PORT);
+    }
+}
+
+/* SMB stays open: its server admits the pool's user by a password that no guest has, and serves the office too. */
+static void add_pool(json_t *hosts, const struct rf_pool *pool)
+{
+    if (pool->kind == RF_POOL_CEPH)
+        add_monitors(hosts, pool);
+    else if (pool->server && pool->kind != RF_POOL_SMB)
+        add_server(hosts, pool->server, pool->kind == RF_POOL_NFS ? RF_NFS_PORT : RF_ISCSI_PORT);
+}
+
+/* A provider's S3 endpoint checks only keys, and guests may have buckets of their own there. */
+static void add_repository(json_t *hosts, const char *repository)
+{
+    const unsigned port = repository ? rf_repository_port(repository) : 0;
+    if (!port)
+        return;
+    rf_autofree char *written = rf_repository_host(repository), *host = rf_server_host(written);
+    rf_autofree char *provider = rf_repository_s3_provider(repository);
+    if (!provider || port != HTTPS_PORT || rf_ip_family(host))
+        add_service(hosts, host, (int)port);
+}
+
 /* {HOST: [PORT, ...]} */
 static json_t *services(const rf_profile *profile)
 {
@@ -42,6 +88,10 @@ static json_t *services(const rf_profile *profile)
     for (size_t i = 0; i < profile->cluster.nodes_count; i++)
         add_member(hosts, profile->cluster.nodes[i].endpoint);
     add_member(hosts, profile->cluster.witness.endpoint);
+    for (size_t i = 0; i < profile->storage.pools_count; i++)
+        add_pool(hosts, &profile->storage.pools[i]);
+    add_repository(hosts, profile->backup.repository);
+    add_repository(hosts, profile->backup.copy.repository);
     return hosts;
 }
 
@@ -51,10 +101,11 @@ static void append_elements(char **list, const char *address, const json_t *port
         rf_append(list, "%s%s . %d", *list ? ", " : "", address, (int)json_integer_value(json_array_get(ports, i)));
 }
 
-void rf_protected_set(char **text, const rf_profile *profile)
+/* Those that the profile gives by address; or NULL. */
+static char *fixed_elements(const rf_profile *profile)
 {
     rf_autojson json_t *hosts = services(profile);
-    rf_autofree char *list = NULL;
+    char *list = NULL;
     const char *host;
     json_t *ports;
     json_object_foreach(hosts, host, ports)
@@ -62,6 +113,12 @@ void rf_protected_set(char **text, const rf_profile *profile)
         if (rf_ip_family(host) == RF_IPV4)
             append_elements(&list, host, ports);
     }
+    return list;
+}
+
+void rf_protected_set(char **text, const rf_profile *profile)
+{
+    rf_autofree char *list = fixed_elements(profile);
     rf_append(text, "    set " RF_PROTECTED_SET " {\n        type ipv4_addr . inet_service\n");
     if (list)
         rf_append(text, "        elements = { %s }\n", list);
@@ -87,38 +144,62 @@ static void free_addresses(struct addrinfo **list)
         freeaddrinfo(*list);
 }
 
-/* A node that has not joined yet may have no DNS record, so a failure is only reported. */
-static void append_resolved(struct rf_step_env *env, char **list, const char *host, const json_t *ports)
+/* Appends a command for each address, unless `commands` has it. A node that has not joined yet may have no DNS record,
+ * so a failure is only reported. */
+static bool append_resolved(struct rf_step_env *env, char **commands, const char *host, const json_t *ports)
 {
     RF_CLEANUP(free_addresses) struct addrinfo *found = NULL;
     const int failure = getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
     if (failure)
-        rf_step_note(env, "warning: cannot resolve %s (%s), so guests may be able to reach its administrative ports",
+        rf_step_note(env, "warning: cannot resolve %s (%s), so guests are kept only from its last known addresses",
                      host, gai_strerror(failure));
     for (const struct addrinfo *one = found; one; one = one->ai_next) {
         char address[INET_ADDRSTRLEN];
-        if (one->ai_family == AF_INET &&
-            getnameinfo(one->ai_addr, one->ai_addrlen, address, sizeof(address), NULL, 0, NI_NUMERICHOST) == 0)
-            append_elements(list, address, ports);
+        rf_autofree char *list = NULL;
+        if (one->ai_family != AF_INET ||
+            getnameinfo(one->ai_addr, one->ai_addrlen, address, sizeof(address), NULL, 0, NI_NUMERICHOST) != 0)
+            continue;
+        append_elements(&list, address, ports);
+        rf_append(commands, "add element inet richtfest_guests " RF_PROTECTED_SET " { %s }\n", list);
     }
+    return !failure;
+}
+
+static void keep_former(char **commands, const char *path)
+{
+    rf_autofree char *former = NULL;
+    rf_read_file(path, FILE_MAX, &former, NULL, NULL);
+    for (char *rest = former, *line; (line = strsep(&rest, "\n"));)
+        if (*line && !strstr(*commands ?: "", line))
+            rf_append(commands, "%s\n", line);
 }
 
 static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const rf_node_model *model = arg;
     rf_autojson json_t *hosts = services(model->profile);
-    rf_autofree char *list = NULL;
+    rf_autofree char *path = rf_node_path(model, RF_PROTECTED_FILE), *commands = NULL;
+    bool complete = true;
     const char *host;
     json_t *ports;
     json_object_foreach(hosts, host, ports)
     {
         if (!rf_ip_family(host))
-            append_resolved(env, &list, host, ports);
+            complete &= append_resolved(env, &commands, host, ports);
     }
-    if (!list)
-        return 0;
-    rf_autofree char *command = rf_format("add element inet richtfest_guests " RF_PROTECTED_SET " { %s }", list);
-    return rf_run_argv(env->runner, RF_ARGV("nft", command), err);
+    if (!complete)
+        keep_former(&commands, path);
+    if (rf_config_file_set(model->root, RF_PROTECTED_FILE, commands, 0644, err) < 0)
+        return -1;
+    rf_autofree char *script = rf_strdup("flush set inet richtfest_guests " RF_PROTECTED_SET "\n");
+    rf_autofree char *fixed = fixed_elements(model->profile);
+    if (fixed)
+        rf_append(&script, "add element inet richtfest_guests " RF_PROTECTED_SET " { %s }\n", fixed);
+    rf_append(&script, "%s", commands ?: "");
+    rf_autoresult struct rf_result result = {0};
+    const struct rf_command command = {
+        .argv = RF_ARGV("nft", "-f", "-"), .input = script, .input_size = strlen(script)};
+    return rf_run(env->runner, &command, &result, err);
 }
 
 /* No probe: DNS may answer differently each time. */

@@ -26,9 +26,10 @@ static json_t *digest_of(const char *root, const char *file)
 void rf_upkeep_facts(json_t *facts, const char *root)
 {
     rf_autojson json_t *known =
-        json_pack("{s:o*,s:o*,s:o*,s:o*,s:s*}", "custom_rules", rf_custom_rules_exist(root) ? json_true() : NULL,
-                  "export", digest_of(root, RF_EXPORT_SUDOERS), "access", digest_of(root, RF_ACCESS_FILE), "exporter",
-                  digest_of(root, RF_EXPORTER_FILE), "cockpit", rf_cockpit_login_state(root));
+        json_pack("{s:o*,s:o*,s:o*,s:o*,s:o*,s:s*}", "protected", digest_of(root, RF_PROTECTED_FILE), "custom_rules",
+                  rf_custom_rules_exist(root) ? json_true() : NULL, "export", digest_of(root, RF_EXPORT_SUDOERS),
+                  "access", digest_of(root, RF_ACCESS_FILE), "exporter", digest_of(root, RF_EXPORTER_FILE), "cockpit",
+                  rf_cockpit_login_state(root));
     if (json_object_size(known))
         json_object_set(facts, "upkeep", known);
 }
@@ -127,7 +128,7 @@ void rf_upkeep_plan_add(const rf_node_model *model, const json_t *facts, rf_plan
     if (json_is_true(json_object_get(known, "custom_rules")))
         add(plan, &rf_step_custom_rules, model, LANE_CUSTOM_RULES, true,
             "Check the custom firewall rules in " RF_RULESETS_DIR);
-    if (rf_protected_has_names(model->profile) && has_step(plan, &rf_step_isolation))
-        add(plan, &rf_step_protected, model, LANE_PROTECTED, true,
-            "Resolve the hosts whose administrative ports guests must not reach");
+    if ((rf_protected_has_names(model->profile) || json_object_get(known, "protected")) &&
+        has_step(plan, &rf_step_isolation))
+        add(plan, &rf_step_protected, model, LANE_PROTECTED, true, "Resolve the servers that guests must not reach");
 }

@@ -333,8 +333,10 @@ def test_the_manual_recovers_a_disk_with_restic_alone(node):
 def test_sftp_uses_the_key_that_login_prints(node):
     node.configure("sftp://root@127.0.0.1:2222//srv/local")
     node.path("/tmp/sshd_config").write_text(
-        f"ListenAddress 127.0.0.1:2222\nHostKey {STATE}/ssh/ssh_host_ed25519_key\nSubsystem sftp internal-sftp\n"
-        "AuthorizedKeysFile /root/backup_key\n")
+        "ListenAddress 127.0.0.1:2222\nHostKey /root/host_key\nSubsystem sftp internal-sftp\n"
+        "AuthorizedKeysFile /root/backup_key\nPidFile /run/nas.pid\n")
+    new_host_key = "rm -f /root/host_key*; ssh-keygen -qt ed25519 -N '' -f /root/host_key"
+    node.run("sh", "-ec", new_host_key)
     node.run("/usr/sbin/sshd", "-f", "/tmp/sshd_config")
     refused = node.backup("login", input="", check=False).stdout
     assert "cannot log in by SFTP" in refused
@@ -350,6 +352,18 @@ def test_sftp_uses_the_key_that_login_prints(node):
     node.path("/root/backup_key").write_text(re.search(r"ssh-ed25519 .*\n", steps)[0])
     node.backup("login", input="")
     save(node)
+
+    node.run("sh", "-ec", f"{new_host_key}; kill -HUP $(cat /run/nas.pid); sleep 2")
+    before = sorted(os.listdir(node.path("/srv/local/snapshots")))
+    assert "host key has changed" in node.backup("run", "box", check=False).stdout
+    assert "host key has changed" in str(node.json("alerts", "list"))
+    assert "host key has changed" in node.backup("login", input="", check=False).stdout
+    assert sorted(os.listdir(node.path("/srv/local/snapshots"))) == before
+    page = (TOP / "docs/how-to/backup.md").read_text().partition("## A changed host key")[2]
+    script = re.search(r"```sh\n(.*?)```", page, re.S)[1].replace("sudo ", "").replace("HOST", "'[127.0.0.1]:2222'")
+    node.run("sh", "-ec", script, input="")
+    save(node)
+    assert "host key" not in str(node.json("alerts", "list"))
 
 
 def revoke_admin(node):

@@ -102,9 +102,32 @@ static void the_tang_server_is_protected_by_address_or_by_name(void **state)
     fixture.profile->storage.encryption.tang.url = (char *)"https://localhost";
     assert_true(rf_protected_has_names(fixture.profile));
     assert_int_equal(rf_step_protected.apply(&fixture.env, fixture.model, NULL), 0);
-    assert_non_null(strstr(rf_runner_dry_text(fixture.runner), "richtfest_guests protected { 127.0.0.1 . 443"));
+    rf_autofree char *path = rf_format("%s" RF_PROTECTED_FILE, fixture.root), *resolved = rf_read_line(path);
+    assert_non_null(strstr(resolved, "richtfest_guests protected { 127.0.0.1 . 443"));
+    assert_non_null(strstr(rf_runner_dry_text(fixture.runner), "nft -f -"));
     fixture.profile->storage.encryption.tang.url = NULL;
     fixture_close(&fixture);
+}
+
+static void the_servers_of_pools_and_backups_are_protected(void **state)
+{
+    (void)state;
+    rf_autofree char *
+        text = NULL,
+       *yaml = rf_format(
+           "%s%sbackup: {repository: 'sftp://b@192.0.2.9:2222//srv', copy: {repository: 'rest:https://192.0.2.8/n1'}}\n"
+           "storage:\n  level: raid1\n  pools:\n    - {name: a, kind: nfs, server: 192.0.2.1, path: /a}\n"
+           "    - {name: b, kind: smb, server: 192.0.2.2, share: b, user: u}\n"
+           "    - {name: c, kind: iscsi, server: '192.0.2.3:3261', target: 'iqn.2026-01.example:a', wwn: "
+           "naa.6589cfc000000a1b2c3d4e5f6a7b8c9d}\n"
+           "    - {name: d, kind: ceph, monitors: [192.0.2.4], ceph_pool: d, user: u}\n",
+           fixture_head, fixture_network);
+    rf_autoproblems rf_problems problems = {0};
+    rf_autoprofile rf_profile *profile = rf_profile_parse("test.yaml", yaml, strlen(yaml), &problems);
+    assert_non_null(profile);
+    rf_protected_set(&text, profile);
+    assert_non_null(strstr(text, "elements = { 192.0.2.1 . 2049, 192.0.2.3 . 3261, 192.0.2.4 . 3300, 192.0.2.4 . 6789, "
+                                 "192.0.2.9 . 2222, 192.0.2.8 . 443 }"));
 }
 
 static void a_title_can_not_be_a_rule(void **state)
@@ -252,6 +275,7 @@ int main(void)
         cmocka_unit_test(on_a_member_a_migrated_guest_may_announce_itself),
         cmocka_unit_test(without_guests_it_fails_closed),
         cmocka_unit_test(the_tang_server_is_protected_by_address_or_by_name),
+        cmocka_unit_test(the_servers_of_pools_and_backups_are_protected),
         cmocka_unit_test(a_title_can_not_be_a_rule),
         cmocka_unit_test(it_is_written_loaded_and_switched_on),
         cmocka_unit_test(the_nodes_own_address_is_no_guests),
