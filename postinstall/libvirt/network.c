@@ -2,7 +2,9 @@
 /* The libvirt network `guests`. */
 #include "postinstall/libvirt/network.h"
 
+#include "base/core/ip.h"
 #include "base/core/memory.h"
+#include "postinstall/host/host.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/network/routing.h"
 
@@ -36,17 +38,62 @@ static void add_names(xmlNode *dns, const rf_node_model *model)
     }
 }
 
+static void add_name(xmlNode *dns, const char *address, const char *name)
+{
+    xmlNode *host = xmlFirstElementChild(dns);
+    for (; host; host = xmlNextElementSibling(host)) { /* libvirt wants one entry for each address */
+        rf_autofree char *known = rf_xml_attribute(host, "ip");
+        if (known && strcmp(known, address) == 0)
+            break;
+    }
+    rf_xml_add_text(host ?: rf_xml_add(dns, "host", "ip", address, NULL), "hostname", name);
+}
+
 /* Published names lead guests to the node's proxy, as they lead everybody else. */
 static void add_published(xmlNode *dns, const rf_node_model *model)
 {
     rf_autofree char *node = rf_subnet_node(&model->subnet);
-    xmlNode *host = NULL;
-    for (size_t i = 0; i < model->guests_count; i++) {
-        if (!model->guests[i].published)
-            continue;
-        host = host ? host : rf_xml_add(dns, "host", "ip", node, NULL);
-        rf_xml_add_text(host, "hostname", model->guests[i].published);
-    }
+    for (size_t i = 0; i < model->guests_count; i++)
+        if (model->guests[i].published)
+            add_name(dns, node, model->guests[i].published);
+}
+
+/* A public address works as without the VPN. The address in the guest subnet also works behind NAT, but every cluster
+ * member has it. */
+static char *reachable_address(const rf_node_model *model)
+{
+    const rf_profile *profile = model->profile;
+    const struct rf_cluster_node *member = rf_profile_cluster_node(profile, profile->node.id);
+    const char *own = profile->network.uplink.address;
+    if (rf_ip_family(own) != RF_IPV4)
+        own = member ? member->endpoint : NULL;
+    if (rf_ip_family(own) == RF_IPV4 && (rf_ip_is_public(own) || !rf_node_vpn(model)))
+        return rf_format("%.*s", (int)strcspn(own, "/"), own);
+    return rf_subnet_node(&model->subnet);
+}
+
+/* /etc/hosts gives the node's names 127.0.1.1. VPN devices and office PCs ask here too, through the domain
+ * controller. */
+static void add_node_names(xmlNode *dns, const rf_node_model *model)
+{
+    const char *hostname = model->profile->node.hostname;
+    rf_autofree char *address = reachable_address(model), *label = rf_host_name(model->profile);
+    for (size_t i = 0; i < model->guests_count; i++)
+        if (strcmp(model->guests[i].published ?: "", hostname) == 0 || strcmp(model->guests[i].fqdn, hostname) == 0)
+            return;
+    add_name(dns, address, hostname);
+    if (!rf_node_guest_named(model, label) && strcmp(label, hostname) != 0)
+        add_name(dns, address, label);
+}
+
+/* dnsmasq would answer with the addresses of both. It still gets other entries of /etc/hosts from systemd-resolved. */
+static void ignore_hosts_file(xmlNode *root)
+{
+    xmlNode *options = rf_xml_add(root, "options", NULL);
+    xmlSetNs(options, xmlNewNs(root, BAD_CAST "http://libvirt.org/schemas/network/dnsmasq/1.0", BAD_CAST "dnsmasq"));
+    xmlSetNs(rf_xml_add(options, "option", "value", "no-hosts", NULL), options->ns);
+    xmlNode *mark = rf_xml_add(rf_xml_add(root, "metadata", NULL), "dns", "hosts-file", "no", NULL);
+    xmlSetNs(mark, xmlNewNs(mark, BAD_CAST "urn:richtfest:network:1", BAD_CAST "richtfest"));
 }
 
 /* The last member's pool ends with the broadcast address; in a /27 it holds nothing else. */
@@ -96,8 +143,10 @@ xmlDoc *rf_network_xml(const rf_node_model *model)
         add_zones(dns, model);
         add_names(dns, model);
         add_published(dns, model);
+        add_node_names(dns, model);
     }
     add_addresses(root, model);
+    ignore_hosts_file(root);
     return document;
 }
 
@@ -116,6 +165,8 @@ bool rf_network_same(const rf_node_model *model, const char *actual_xml)
     rf_autoxml xmlDoc *actual = rf_xml_parse("network", actual_xml, NULL);
     if (model->cluster) /* richtfest-routes.service turns STP off without a restart of the network */
         xmlUnsetProp((xmlNode *)rf_xml_child(rf_xml_root(wanted), "bridge"), (const xmlChar *)"stp");
+    /* libvirt's test driver drops the options, so the metadata stands for them. */
+    rf_xml_remove(rf_xml_root(wanted), RF_ARGV("options"));
     return actual && same(actual, wanted);
 }
 

@@ -70,16 +70,29 @@ char *rf_xml_node_text(const xmlDoc *document, const xmlNode *node)
     return dump(document, node, 0);
 }
 
+/* libxml2's own message may quote the text, which can hold a password. */
+static void keep_first_error(void *data, const xmlError *error)
+{
+    char **cause = data;
+    const bool ampersand =
+        error->code == XML_ERR_ENTITYREF_SEMICOL_MISSING || strstr(error->message ?: "", "EntityRef");
+    if (!*cause && error->level == XML_ERR_FATAL)
+        *cause = rf_format(" in line %d%s", error->line, ampersand ? "; write & as &amp;" : "");
+}
+
 xmlDoc *rf_xml_parse(const char *what, const char *text, rf_error **err)
 {
     size_t size = strlen(text);
     xmlDoc *document = NULL;
+    rf_autofree char *cause = NULL;
+    xmlSetStructuredErrorFunc(&cause, (xmlStructuredErrorFunc)keep_first_error); /* of this thread */
     if (size <= TEXT_MAX)
         document =
             xmlReadMemory(text, (int)size, what, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+    xmlSetStructuredErrorFunc(NULL, NULL);
     if (!document || !rf_xml_root(document)) {
         xmlFreeDoc(document);
-        rf_fail(err, RF_FAILED, "%s: invalid XML", what);
+        rf_fail(err, RF_FAILED, "%s: invalid XML%s", what, cause ?: "");
         return NULL;
     }
     return document;

@@ -1,4 +1,4 @@
-<network>
+<network xmlns:dnsmasq="http://libvirt.org/schemas/network/dnsmasq/1.0">
   <name>guests</name>
   <uuid>bdf4fee5-8ca5-5659-9160-53d2bc86eac8</uuid>
   <forward mode="open"/>
@@ -16,6 +16,10 @@
       <hostname>dc2.lab.musterkunde.example</hostname>
       <hostname>dc2</hostname>
     </host>
+    <host ip="10.20.0.1">
+      <hostname>n1.musterkunde.example</hostname>
+      <hostname>n1</hostname>
+    </host>
   </dns>
   <ip address="10.20.0.1" prefix="24">
     <dhcp>
@@ -24,4 +28,10 @@
       <host mac="52:54:00:25:9e:e7" name="dc2" ip="10.20.0.11"/>
     </dhcp>
   </ip>
+  <dnsmasq:options>
+    <dnsmasq:option value="no-hosts"/>
+  </dnsmasq:options>
+  <metadata>
+    <richtfest:dns xmlns:richtfest="urn:richtfest:network:1" hosts-file="no"/>
+  </metadata>
 </network>
