@@ -236,15 +236,29 @@ CHECK(update_failed)
         finding->message = rf_format("the node's update failed: %s", text_of(item, "error"));
 }
 
+static bool lists(const json_t *item, const char *key, const json_t *name)
+{
+    for (size_t i = 0; i < json_array_size(json_object_get(item, key)); i++)
+        if (json_equal(json_array_get(json_object_get(item, key), i), name))
+            return true;
+    return false;
+}
+
+/* The deferred ones wait for the window, and the new ones for the night. */
 CHECK(update_held)
 {
-    if (json_equal(json_object_get(item, "pending"), json_object_get(item, "deferred")))
-        return; /* they wait for the window */
-    if (is_true(item, "installing"))
-        return;
-    rf_autofree char *pending = rf_update_names(json_object_get(item, "pending"));
-    if (is_true(item, "automatic") && *pending && !rf_json_string(item, "error") && !rf_json_string(item, "postponed"))
-        finding->message = rf_format("security updates are held back: %s; try 'sudo apt upgrade'", pending);
+    rf_autojson json_t *held = json_array();
+    size_t index;
+    json_t *name;
+    json_array_foreach(json_object_get(item, "pending"), index, name)
+    {
+        if (!lists(item, "deferred", name) && !lists(item, "new", name))
+            json_array_append(held, name);
+    }
+    rf_autofree char *names = rf_update_names(held);
+    if (is_true(item, "automatic") && *names && !is_true(item, "installing") && !rf_json_string(item, "error") &&
+        !rf_json_string(item, "postponed"))
+        finding->message = rf_format("updates are held back: %s; try 'sudo apt upgrade'", names);
 }
 
 CHECK(update_paused)

@@ -99,8 +99,8 @@ static void pending_clear(struct pending *pending)
 
 static int list_pending(struct rf_maintenance *run, struct pending *ret, rf_error **err)
 {
-    rf_autojson json_t *all = rf_packages_pending(run->env.runner, err);
-    rf_autojson json_t *installable = all ? rf_packages_installable(run->env.runner, all, err) : NULL;
+    rf_autojson json_t *from_debian = json_array(), *all = rf_packages_pending(run->env.runner, from_debian, err);
+    rf_autojson json_t *installable = all ? rf_packages_installable(run->env.runner, from_debian, err) : NULL;
     if (!installable)
         return -1;
     ret->stack = json_array();
@@ -109,6 +109,7 @@ static int list_pending(struct rf_maintenance *run, struct pending *ret, rf_erro
             json_array_append(ret->stack, json_array_get(installable, i));
     ret->others = json_array_size(installable) - json_array_size(ret->stack);
     json_object_set(run->record, "pending", all);
+    json_object_del(run->record, "new");
     if (!json_array_size(ret->stack) || !rf_leave_needed()) {
         json_object_del(run->record, "deferred");
         json_object_del(run->record, "deferred_since");
@@ -132,6 +133,17 @@ static json_t *difference(const json_t *names, const json_t *others)
     return rest;
 }
 
+/* What an update has not met yet is not held back. */
+int rf_maintenance_check(struct rf_maintenance *run, rf_error **err)
+{
+    autopending struct pending pending = {0};
+    rf_autojson json_t *held = difference(json_object_get(run->record, "pending"), json_object_get(run->record, "new"));
+    json_object_set_new(run->record, "checked", json_integer(time(NULL)));
+    if (rf_packages_refresh(run->env.runner, err) < 0 || list_pending(run, &pending, err) < 0)
+        return -1;
+    return json_object_set_new(run->record, "new", difference(json_object_get(run->record, "pending"), held));
+}
+
 static int install(struct rf_maintenance *run, bool stack, rf_error **err)
 {
     autopending struct pending after = {0};
@@ -139,7 +151,8 @@ static int install(struct rf_maintenance *run, bool stack, rf_error **err)
     if (rf_packages_install(run->env.runner, stack, err) < 0 || list_pending(run, &after, err) < 0)
         return -1;
     json_object_set_new(run->record, "installed", difference(before, json_object_get(run->record, "pending")));
-    if (rf_restart_exposed("", run->env.runner, err) < 0 || rf_packages_compile_modules(run->env.runner, err) < 0)
+    if (rf_microcode_note("", json_object_get(run->record, "installed"), err) < 0 ||
+        rf_restart_exposed("", run->env.runner, err) < 0 || rf_packages_compile_modules(run->env.runner, err) < 0)
         return -1;
     if (command(run, RF_ARGV("richtfest", "verify-boot"), NULL, NULL) < 0)
         without_lock(run, RF_ARGV("richtfest", "verify-boot", "--repair"), NULL); /* a missing disk has its own alert */

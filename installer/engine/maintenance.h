@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Security updates behind a snapshot, and the checks before a reboot. */
+/* Updates behind a snapshot, and the checks before a reboot. */
 #pragma once
 
 #include "installer/engine/leave.h"
@@ -30,3 +30,6 @@ int rf_maintenance_prepare_reboot(struct rf_maintenance *run, bool by_hand, rf_e
 
 /* The running kernel's boot ID; the caller frees it. */
 char *rf_boot_id(void);
+
+/* Only fetches the package lists, and records what is pending. */
+int rf_maintenance_check(struct rf_maintenance *run, rf_error **err);

@@ -52,24 +52,36 @@ static json_t *problem_of(const json_t *row)
                      : json_string(rf_fleet_row_problem(row) ?: "");
 }
 
+/* "3+2, reboot, QEMU: dc1 crm": of the node and its guests, and who runs a replaced QEMU. */
+static json_t *updates_of(const json_t *row, enum rf_language language)
+{
+    const json_t *pending = json_object_get(row, "updates_pending"),
+                 *outdated = json_object_get(row, "outdated_guests");
+    rf_autofree char *text = json_is_integer(pending) ? rf_format("%lld", json_integer_value(pending)) : rf_strdup("?");
+    if (rf_json_integer(row, "guest_updates_pending", 0))
+        rf_append(&text, "+%lld", rf_json_integer(row, "guest_updates_pending", 0));
+    if (json_is_true(json_object_get(row, "reboot_required")))
+        rf_append(&text, "%s", word(", reboot", language));
+    for (size_t i = 0; i < json_array_size(outdated); i++)
+        rf_append(&text, "%s %s", i ? "" : ", QEMU:", json_string_value(json_array_get(outdated, i)) ?: "?");
+    return json_string(text);
+}
+
 /* The text of each column. What is unknown is left out. */
 static json_t *cells_of(const json_t *row, enum rf_language language)
 {
     const json_t *drift = json_object_get(row, "drift"), *space = json_object_get(row, "free");
-    const json_t *pending = json_object_get(row, "updates_pending");
     rf_autofree char *free_text = json_is_integer(space) ? rf_size_text((uint64_t)json_integer_value(space)) : NULL;
     if (language == RF_GERMAN && free_text && strchr(free_text, '.'))
         *strchr(free_text, '.') = ',';
-    rf_autofree char *updates = json_is_integer(pending) ? rf_format("%lld", json_integer_value(pending)) : NULL;
     json_t *cells = json_pack("{s:s,s:s,s:o}", "node", rf_json_string(row, "node"), "state",
                               word(rf_json_string(row, "state"), language), "problem", problem_of(row));
     if (rf_fleet_row_is(row, "failed") || !rf_json_string(row, "host"))
         return cells;
     json_object_update_new(
-        cells, json_pack("{s:s*,s:o,s:o,s:s+,s:s*,s:s*}", "release", rf_json_string(row, "release"), "backup",
+        cells, json_pack("{s:s*,s:o,s:o,s:o,s:s*,s:s*}", "release", rf_json_string(row, "release"), "backup",
                          age_of(json_object_get(row, "backup"), language), "test",
-                         age_of(json_object_get(row, "restore_test"), language), "updates", updates ?: "?",
-                         json_is_true(json_object_get(row, "reboot_required")) ? word(", reboot", language) : "",
+                         age_of(json_object_get(row, "restore_test"), language), "updates", updates_of(row, language),
                          "free", free_text, "drift",
                          json_is_array(drift) ? word(json_array_size(drift) ? "yes" : "no", language) : NULL));
     return cells;

@@ -8,7 +8,11 @@
 #include "postinstall/update/schedule.h"
 #include "postinstall/update/stale.h"
 
+#include <sys/param.h>
+
 enum { SETTLE_SECONDS = 3600 }; /* a node that has just booted is left alone: it may be setting up its guests */
+
+enum { CHECK_SECONDS = 12 * 3600 };
 
 static double uptime(void)
 {
@@ -49,6 +53,12 @@ bool rf_update_wanted(struct rf_update_timing timing, const json_t *record)
     return timing.uptime >= SETTLE_SECONDS && !rf_update_rolled_back(timing.root, timing.running) &&
            rf_update_due(timing.updates, rf_json_integer(record, "succeeded", 0),
                          rf_json_integer(record, "attempted", 0), timing.now);
+}
+
+bool rf_update_check_wanted(struct rf_update_timing timing, const json_t *record)
+{
+    const time_t last = MAX(rf_json_integer(record, "checked", 0), rf_json_integer(record, "attempted", 0));
+    return timing.uptime >= SETTLE_SECONDS && llabs(timing.now - last) >= CHECK_SECONDS;
 }
 
 bool rf_update_may_leave(struct rf_update_timing timing)

@@ -32,3 +32,6 @@ bool rf_update_may_leave(struct rf_update_timing timing);
 
 /* Whether a reboot is required and allowed now. Notes in `record` since when it is required. */
 bool rf_update_reboot_wanted(struct rf_update_timing timing, json_t *record);
+
+/* Whether the list of pending updates is old enough to be fetched again, also without automatic updates. Pure. */
+bool rf_update_check_wanted(struct rf_update_timing timing, const json_t *record);

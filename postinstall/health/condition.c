@@ -5,9 +5,11 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/health/condition_record.h"
+#include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/mail.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/model/support.h"
 #include "postinstall/probe/probe.h"
 
 /* A file system is below a limit if it is below both figures, so that a large one does not alert with 400 GB free. */
@@ -69,6 +71,8 @@ static void add_updates(json_t *condition, const struct rf_node_guest *guest, co
         return;
     json_object_set_new(condition, "updates_failed", json_boolean(problem));
     json_object_set_new(condition, "reboot_required", json_boolean(reboot));
+    if (rf_json_integer(report, "updates_pending", -1) >= 0)
+        json_object_set(condition, "updates_pending", json_object_get(report, "updates_pending"));
     if (problem)
         add_problem(condition, guest, "updates", false,
                     rf_format("guest %s is not getting security updates: %s", name, problem));
@@ -79,21 +83,29 @@ static void add_updates(json_t *condition, const struct rf_node_guest *guest, co
                               name, name));
 }
 
-static void add_application(json_t *condition, const struct rf_node_guest *guest, const json_t *reported, time_t now)
+static void add_support(json_t *condition, const struct rf_node_guest *guest, const char *kind, const json_t *reported,
+                        time_t now)
 {
     rf_autofree char *name = text_of(reported, "name"), *version = text_of(reported, "version");
-    const time_t end = (time_t)rf_json_integer(reported, "end_of_support", 0);
-    char day[32];
-    struct tm utc;
-    if (!name || !version)
-        return;
-    json_object_set_new(condition, "application",
-                        json_pack("{s:s,s:s,s:o*}", "name", name, "version", version, "end_of_support",
-                                  end > 0 ? json_integer(end) : NULL));
-    if (end > 0 && end <= now && strftime(day, sizeof(day), "%Y-%m-%d", gmtime_r(&end, &utc)))
-        add_problem(condition, guest, "support", false,
-                    rf_format("%s %s in guest %s reached its end of support on %s; upgrade it to a supported release",
-                              name, version, guest->asked->name, day));
+    rf_autofree char *warning = rf_support_warning((time_t)rf_json_integer(reported, "end_of_support", 0), now);
+    if (name && version && warning)
+        add_problem(condition, guest, kind, false,
+                    rf_format("%s %s in guest %s %s; upgrade it to a supported release", name, version,
+                              guest->asked->name, warning));
+}
+
+static void add_application(json_t *condition, const struct rf_node_guest *guest, const json_t *report, time_t now)
+{
+    const json_t *reported = json_object_get(report, "application"), *system = json_object_get(report, "system");
+    rf_autofree char *name = text_of(reported, "name"), *version = text_of(reported, "version");
+    const json_int_t end = rf_json_integer(reported, "end_of_support", 0);
+    if (name && version)
+        json_object_set_new(condition, "application",
+                            json_pack("{s:s,s:s,s:o*}", "name", name, "version", version, "end_of_support",
+                                      end > 0 ? json_integer(end) : NULL));
+    add_support(condition, guest, "support", reported, now);
+    if (!json_equal(system, reported))
+        add_support(condition, guest, "debian-support", system, now);
 }
 
 static void add_restore(json_t *condition, const struct rf_node_guest *guest, const json_t *report)
@@ -134,6 +146,16 @@ static void add_warning(json_t *condition, const struct rf_node_guest *guest, co
         add_problem(condition, guest, "warning", false, rf_format("guest %s: %s", guest->asked->name, warning));
 }
 
+static void add_secure_boot(json_t *condition, const struct rf_node_guest *guest)
+{
+    const char *name = guest->asked->name;
+    if (rf_uefi_keys_outdated(guest))
+        add_problem(condition, guest, "secure-boot", false,
+                    rf_format("guest %s lacks Microsoft's Secure Boot certificates of 2023, and will reject newer boot "
+                              "loaders; suspend BitLocker, and run 'richtfest guest enroll-keys %s'",
+                              name, name));
+}
+
 json_t *rf_guest_condition(const struct rf_node_guest *guest, time_t now)
 {
     if (!rf_guest_is_local(guest) || !rf_guest_settled(guest))
@@ -143,10 +165,11 @@ json_t *rf_guest_condition(const struct rf_node_guest *guest, time_t now)
     const json_t *report = json_object_get(record, "report");
     add_space(condition, guest, json_object_get(record, "filesystems"));
     add_updates(condition, guest, report);
-    add_application(condition, guest, json_object_get(report, "application"), now);
+    add_application(condition, guest, report, now);
     add_restore(condition, guest, report);
     add_accounts(condition, guest);
     add_mail(condition, guest, report);
     add_warning(condition, guest, report);
+    add_secure_boot(condition, guest);
     return record || json_array_size(json_object_get(condition, "problems")) ? RF_STEAL(condition) : NULL;
 }

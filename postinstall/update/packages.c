@@ -66,18 +66,21 @@ int rf_packages_refresh(rf_runner *runner, rf_error **err)
     return 0;
 }
 
-/* With this priority, a newer version from a point release does not hide the one from the security archive. */
-json_t *rf_packages_pending(rf_runner *runner, rf_error **err)
+json_t *rf_packages_pending(rf_runner *runner, json_t *from_debian, rf_error **err)
 {
     rf_autoresult struct rf_result result = {0};
-    const char *const *argv = RF_ARGV("apt-get", "--simulate", "--quiet", "--ignore-hold",
-                                      "--target-release=l=Debian-Security", "dist-upgrade");
-    if (run(runner, argv, QUERY_SECONDS, &result, err) < 0)
+    if (run(runner, RF_ARGV("apt-get", "--simulate", "--quiet", "--ignore-hold", "dist-upgrade"), QUERY_SECONDS,
+            &result, err) < 0)
         return NULL;
     json_t *names = json_array();
-    for (char *rest = result.out, *line; (line = strsep(&rest, "\n"));) /* Inst NAME [OLD] (NEW LABEL:SUITE [ARCH]) */
-        if (strncmp(line, "Inst ", 5) == 0 && strstr(line, "Debian-Security:"))
-            json_array_append_new(names, json_stringn(line + 5, strcspn(line + 5, " ")));
+    for (char *rest = result.out, *line; (line = strsep(&rest, "\n"));) { /* Inst NAME [OLD] (NEW LABEL:SUITE [ARCH]) */
+        if (strncmp(line, "Inst ", 5) != 0)
+            continue;
+        rf_autojson json_t *name = json_stringn(line + 5, strcspn(line + 5, " "));
+        json_array_append(names, name);
+        if (strstr(line, " Debian:") || strstr(line, " Debian-Security:"))
+            json_array_append(from_debian, name);
+    }
     return names;
 }
 

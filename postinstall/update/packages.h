@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The node's security updates, through apt and unattended-upgrades (/etc/apt/apt.conf.d/90richtfest-updates). */
+/* The node's updates, through apt and unattended-upgrades (/etc/apt/apt.conf.d/90richtfest-updates). */
 #pragma once
 
 #include "base/core/json.h"
@@ -8,8 +8,9 @@
 /* Fetches the package lists. Fails if any archive is unreachable, or none is a security archive. */
 int rf_packages_refresh(rf_runner *runner, rf_error **err);
 
-/* Names of the packages with a security update, including those on hold. The caller owns the array; NULL and *err. */
-json_t *rf_packages_pending(rf_runner *runner, rf_error **err);
+/* Names of all packages with an update, including those on hold. The caller owns the array; NULL and *err. Those that
+ * the nightly update covers, from the security archive or a point release, are also appended to `from_debian`. */
+json_t *rf_packages_pending(rf_runner *runner, json_t *from_debian, rf_error **err);
 
 /* Completes an interrupted dpkg run, if there is one. */
 int rf_packages_repair(rf_runner *runner, rf_error **err);

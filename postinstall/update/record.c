@@ -2,9 +2,11 @@
 #include "postinstall/update/record.h"
 
 #include "base/core/config_file.h"
+#include "base/core/installed.h"
 #include "base/core/lock.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/model/support.h"
 #include "postinstall/update/stale.h"
 #include "postinstall/update/turn.h"
 
@@ -42,13 +44,24 @@ static void add_problem(json_t *problems, const char *key, const char *message)
     json_array_append_new(problems, json_pack("{s:s,s:s,s:b}", "key", key, "message", message, "fails", false));
 }
 
+static void add_support(json_t *problems, const json_t *system, time_t now)
+{
+    rf_autofree char *warning = rf_support_warning((time_t)rf_json_integer(system, "end_of_support", 0), now);
+    if (!warning)
+        return;
+    rf_autofree char *message =
+        rf_format("the node's Debian %s %s; deploy an ISO with the next release (" RF_DOCS "/how-to/upgrade.md)",
+                  rf_json_string(system, "version"), warning);
+    add_problem(problems, "update/support", message);
+}
+
 /* Without a window, nothing but an administrator installs the deferred packages. */
 static json_t *problems_of(const json_t *status, time_t now)
 {
     json_t *problems = json_array();
     rf_autofree char *names = rf_update_names(json_object_get(status, "deferred"));
     rf_autofree char *waiting = rf_format(
-        "security updates that restart the cluster stack %s: %s; run 'sudo richtfest update'",
+        "updates that restart the cluster stack %s: %s; run 'sudo richtfest update'",
         rf_json_string(status, "window") ? "have waited for more than a week" : "need a maintenance window", names);
     if (*names && json_is_true(json_object_get(status, "automatic")) &&
         (!rf_json_string(status, "window") || now - rf_json_integer(status, "deferred_since", now) > DEFERRED_SECONDS))
@@ -57,6 +70,7 @@ static json_t *problems_of(const json_t *status, time_t now)
         add_problem(problems, "update/turn",
                     "this node has been in maintenance for more than an hour, and no other cluster member can update "
                     "or reboot; 'sudo richtfest status' shows the cause");
+    add_support(problems, json_object_get(status, "system"), now);
     return problems;
 }
 
@@ -77,7 +91,8 @@ json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned r
                           automatic && rf_update_rolled_back(root, running), "overdue",
                           automatic && now - (succeeded > since ? succeeded : since) > OVERDUE_SECONDS,
                           "reboot_required", rf_reboot_reasons(root)));
-    json_object_update_new(status, json_pack("{s:o*}", "turn", rf_turn_status(root)));
+    json_object_update_new(status, json_pack("{s:o*,s:o*,s:o}", "turn", rf_turn_status(root), "system",
+                                             rf_debian_support(root), "outdated_guests", rf_outdated_guests(root)));
     if (is_installing(root, status))
         json_object_set_new(status, "installing", json_true());
     json_object_set_new(status, "problems", problems_of(status, now));
@@ -102,6 +117,12 @@ static void append_reboot(char **text, const json_t *status)
     if (json_array_size(reasons))
         rf_append(text, "A reboot is required for %s; %s%srun 'sudo richtfest reboot'.\n", names,
                   window ? "wait for the maintenance window" : "", window ? ", or " : "");
+    const json_t *guests = json_object_get(status, "outdated_guests");
+    for (size_t i = 0; i < json_array_size(guests); i++)
+        rf_append(text, "%s%s",
+                  i ? ", " : "These guests still run a replaced QEMU: ", json_string_value(json_array_get(guests, i)));
+    if (json_array_size(guests))
+        rf_append(text, ". 'sudo richtfest guest reboot GUEST' starts the new one.\n");
 }
 
 static void append_cluster(char **text, const json_t *status)
@@ -124,11 +145,11 @@ char *rf_update_status_text(const json_t *status)
     const char *error = rf_json_string(status, "error"), *postponed = rf_json_string(status, "postponed");
     rf_autofree char *when = rf_date_text((time_t)succeeded),
                      *pending = rf_update_names(json_object_get(status, "pending"));
-    char *text = rf_format("Security updates: %s, %s%s%s%s%s.\n",
-                           json_is_true(json_object_get(status, "automatic")) ? "automatic" : "manual",
-                           succeeded ? "last run " : "not run yet", succeeded ? when : "",
-                           json_is_true(json_object_get(status, "overdue")) ? " (OVERDUE)" : "",
-                           *pending ? "; not installed: " : "", pending);
+    rf_autofree char *count = rf_format("; %zu pending: ", json_array_size(json_object_get(status, "pending")));
+    char *text = rf_format(
+        "Updates: %s, %s%s%s%s%s.\n", json_is_true(json_object_get(status, "automatic")) ? "automatic" : "manual",
+        succeeded ? "last run " : "not run yet", succeeded ? when : "",
+        json_is_true(json_object_get(status, "overdue")) ? " (OVERDUE)" : "", *pending ? count : "", pending);
     if (json_is_true(json_object_get(status, "paused")))
         rf_append(&text, "Automatic updates are paused after a rollback; 'sudo richtfest update' resumes them.\n");
     if (error)

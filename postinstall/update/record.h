@@ -13,6 +13,7 @@
  *   attempted, succeeded  the last runs
  *   error, postponed      why the last run failed, or has to wait
  *   installed, pending    package names
+ *   checked, new          the last check for updates, and the pending packages that no run has tried yet
  *   deferred              those pending packages that wait for the window because they restart the cluster stack
  *   deferred_since        since when there are any
  *   snapshot              the boot environment taken before the last changes
@@ -36,7 +37,7 @@ int rf_update_record_save(const char *root, const json_t *record, rf_error **err
 bool rf_update_rolled_back(const char *root, unsigned running);
 
 /* For `status`: the record's keys, "automatic", "window", "paused", "overdue", "reboot_required" (the reasons), "turn"
- * (rf_turn_status) and "problems". The caller owns it. */
+ * (rf_turn_status), "system" (rf_debian_support), "outdated_guests" and "problems". The caller owns it. */
 json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned running, time_t now);
 
 /* The same as lines of text. The caller frees it. Pure. */

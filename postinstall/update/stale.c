@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/update/stale.h"
 
+#include "base/core/config_file.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 
 #include <ctype.h>
 #include <string.h>
 
-enum { CGROUP_MAX = 1 << 16 };
+#define MICROCODE RF_RUN_DIR "/microcode-updated"
+
+enum { CGROUP_MAX = 1 << 16, ARGUMENTS_MAX = 1 << 20 };
 
 static bool maps_deleted_code(const char *process)
 {
@@ -36,8 +40,21 @@ static char *name_of(const char *process)
     return rf_format("%.*s", (int)strcspn(unit, "@."), unit);
 }
 
+/* libvirt starts QEMU with "-name guest=NAME,…". NULL for any other process. */
+static char *guest_of(const char *process)
+{
+    static const char option[] = "-name\0guest=";
+    rf_autofree char *path = rf_format("%s/cmdline", process), *words = NULL;
+    size_t size = 0;
+    if (rf_read_file(path, ARGUMENTS_MAX, &words, &size, NULL) < 0 || !strstr(words, "qemu"))
+        return NULL;
+    const char *found = memmem(words, size, option, sizeof(option) - 1),
+               *name = found ? found + sizeof(option) - 1 : NULL;
+    return name ? rf_format("%.*s", (int)strcspn(name, ","), name) : NULL;
+}
+
 /* An object with the names as keys. */
-static json_t *stale_names(const char *root)
+static json_t *stale_names(const char *root, char *(*identify)(const char *process))
 {
     json_t *names = json_object();
     rf_autofree char *proc = rf_format("%s/proc", root);
@@ -46,27 +63,49 @@ static json_t *stale_names(const char *root)
         rf_autofree char *process = rf_format("%s/%s", proc, entry->d_name);
         if (!isdigit((unsigned char)entry->d_name[0]) || !maps_deleted_code(process))
             continue;
-        rf_autofree char *name = name_of(process);
+        rf_autofree char *name = identify(process);
         if (name && strcmp(name, "richtfest-update") != 0) /* the updater itself, which ends */
             json_object_set_new(names, name, json_true());
     }
     return names;
 }
 
+static json_t *append_keys(json_t *list, json_t *object)
+{
+    for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at))
+        json_array_append_new(list, json_string(json_object_iter_key(at)));
+    return list;
+}
+
 json_t *rf_reboot_reasons(const char *root)
 {
     rf_autofree char *flag = rf_format("%s/run/reboot-required", root); /* from unattended-upgrades' kernel hook */
-    rf_autojson json_t *names = stale_names(root);
+    rf_autojson json_t *names = stale_names(root, name_of);
     json_t *reasons = rf_exists(flag) ? json_pack("[s]", "the kernel") : json_array();
-    for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at))
-        json_array_append_new(reasons, json_string(json_object_iter_key(at)));
-    return reasons;
+    rf_autofree char *microcode = rf_format("%s" MICROCODE, root);
+    if (rf_exists(microcode))
+        json_array_append_new(reasons, json_string("the CPU microcode"));
+    return append_keys(reasons, names);
+}
+
+json_t *rf_outdated_guests(const char *root)
+{
+    rf_autojson json_t *names = stale_names(root, guest_of);
+    return append_keys(json_array(), names);
+}
+
+int rf_microcode_note(const char *root, const json_t *installed, rf_error **err)
+{
+    for (size_t i = 0; i < json_array_size(installed); i++)
+        if (strstr(json_string_value(json_array_get(installed, i)), "-microcode"))
+            return rf_config_file_set(root, MICROCODE, "", 0600, err);
+    return 0;
 }
 
 int rf_restart_exposed(const char *root, rf_runner *runner, rf_error **err)
 {
     static const char *const exposed[] = {"ssh", "caddy", "cockpit", "richtfest-cluster-ssh", "richtfest-exporter"};
-    rf_autojson json_t *names = stale_names(root);
+    rf_autojson json_t *names = stale_names(root, name_of);
     for (size_t i = 0; i < RF_COUNT(exposed); i++)
         if (json_object_get(names, exposed[i]) &&
             rf_run_service(runner, RF_ARGV("systemctl", "try-restart", exposed[i]), err) < 0)

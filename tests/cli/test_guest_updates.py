@@ -13,6 +13,7 @@ import pytest
 from guest_scripts import SHARED, TOP, guest, load  # noqa: F401 (guest is a fixture)
 
 TREE = TOP / "image/data/guest-root"
+PENDING = "3 updates pending (base-files, libssl3t64, samba-libs)"
 SIMULATED = """Inst libssl3t64 [3.5.1-1] (3.5.1-1+deb13u1 Debian-Security:13/stable-security [amd64])
 Inst base-files [13.8] (13.8+deb13u1 Debian:13.1/stable [amd64])
 Inst samba-libs [4.22.3] (4.22.4 Debian:13.1/stable, Debian-Security:13/stable-security [amd64])
@@ -55,19 +56,19 @@ def night(guest, tmp_path, monkeypatch):
 def test_what_is_left_to_do_is_written_down(night, tmp_path):
     work, run = night
     (tmp_path / "proc/1/maps").write_bytes(b"7f00 r-xp 0 08:01 7 /usr/lib/libssl.so.3\n7f01 r-xp 0 00:01 8 /memfd:x (deleted)\n/\xff\n")
-    assert work.updates.words() == "security updates: not checked yet"
+    assert work.updates.words() == "updates: not checked yet"
     assert run() == (0, ["apt-get update", "unattended-upgrade unattended-upgrade", "apt-get dist-upgrade"])
-    assert work.updates.words() == "no security updates pending" and not os.path.exists(work.updates.REBOOT_DUE)
+    assert work.updates.words() == "no updates pending" and not os.path.exists(work.updates.REBOOT_DUE)
     (tmp_path / "proc/1/maps").write_text("7f00 r-xp 0 08:01 7                  /usr/lib/libssl.so.3 (deleted)\n")
     (tmp_path / "proc/1/comm").write_text("apache2\n")
     (tmp_path / "required").write_text("")
     assert run(simulated=SIMULATED)[0] == 0
-    assert work.updates.words() == "2 security updates pending (libssl3t64, samba-libs); a reboot is required for apache2, the kernel"
+    assert work.updates.words() == f"{PENDING}; a reboot is required for apache2, the kernel"
     run(simulated=SIMULATED.splitlines()[0])
-    assert work.updates.words().startswith("1 security update pending (libssl3t64); a reboot")
+    assert work.updates.words().startswith("1 update pending (libssl3t64); a reboot")
     (tmp_path / "required").unlink()
     (tmp_path / "proc/1/maps").unlink()
-    assert run()[0] == 0 and work.updates.words() == "no security updates pending"
+    assert run()[0] == 0 and work.updates.words() == "no updates pending"
 
 
 def test_a_missing_security_archive_is_not_reported_as_up_to_date(night):
@@ -77,7 +78,7 @@ def test_a_missing_security_archive_is_not_reported_as_up_to_date(night):
     run(label="Debian", update=100)
     assert "no route" in work.updates.words() and "configured" not in work.updates.words()
     run()
-    assert work.updates.words() == "no security updates pending"
+    assert work.updates.words() == "no updates pending"
 
 
 @pytest.mark.parametrize("broken, words, installs", [
@@ -87,7 +88,7 @@ def test_what_went_wrong_is_said(night, broken, words, installs):
     status, told = run(**broken, simulated=SIMULATED)
     today = time.strftime("%Y-%m-%d")
     assert status == 1 and ("unattended-upgrade unattended-upgrade" in told) == installs
-    assert work.updates.words() == f"2 security updates pending (libssl3t64, samba-libs), update failed {today}: {words}"
+    assert work.updates.words() == f"{PENDING}, update failed {today}: {words}"
 
 
 def test_an_old_answer_says_its_age_and_a_broken_one_harms_nobody(night, tmp_path, monkeypatch):
@@ -96,9 +97,9 @@ def test_an_old_answer_says_its_age_and_a_broken_one_harms_nobody(night, tmp_pat
     assert "last checked 1971-01-0" in work.updates.words()
     for text in ("{", "{}", ""):
         (tmp_path / "STATE").write_text(text)
-        assert work.updates.words() == "security updates: not checked yet"
+        assert work.updates.words() == "updates: not checked yet"
     monkeypatch.setattr(work.updates, "TIMER", str(tmp_path / "none"))  # an image of before, whose programs are newer
-    assert work.updates.words() == "automatic security updates are off"
+    assert work.updates.words() == "automatic updates are off"
 
 
 def test_nothing_is_installed_while_settings_are_changed(night, capsys):
@@ -157,7 +158,7 @@ def test_guests_get_debians_security_updates():
     assert (TREE / program).stat().st_mode & stat.S_IXUSR
     conf = (TREE / "etc/apt/apt.conf.d/90richtfest-updates").read_text()
     assert "#clear Unattended-Upgrade::Origins-Pattern;" in conf and 'Automatic-Reboot "false"' in conf
-    assert re.findall(r"origin=[^\"]*", conf) == ["origin=Debian,label=Debian-Security"]
+    assert re.findall(r"origin=[^\"]*", conf) == ["origin=Debian,label=Debian-Security", "origin=Debian,label=Debian"]
 
 
 def test_status_says_it_where_it_says_that_a_guest_is_configured(night, tmp_path, monkeypatch):
@@ -165,7 +166,7 @@ def test_status_says_it_where_it_says_that_a_guest_is_configured(night, tmp_path
     health = load(SHARED / "guest-health", "health")
     monkeypatch.setattr(health.updates, "STATE", str(tmp_path / "STATE"))
     run(simulated=SIMULATED)
-    for status, words in ((0, "configured; 2 security updates pending (libssl3t64, samba-libs)"), (1, "configured")):
+    for status, words in ((0, f"configured; {PENDING}"), (1, "configured")):
         monkeypatch.setattr(health.guest, "provisioned", lambda unit, status=status: (status, "configured"))
         assert health.provisioned("x.service") == (status, words)
 
@@ -177,3 +178,14 @@ def test_an_older_guest_gets_logrotate(night, tmp_path):
     (tmp_path / "logrotate").touch()
     assert "apt-get logrotate" not in run()[1]
     assert "logrotate" in (TOP / "image/data/guest.packages").read_text().split()
+
+
+def test_an_earlier_image_gets_point_releases_unless_its_origins_were_edited(night, tmp_path, monkeypatch):
+    work, run = night
+    conf, earlier = tmp_path / "apt.conf", 'Origins-Pattern { "origin=Debian,label=Debian-Security"; };\n'
+    monkeypatch.setattr(work, "CONFIGURATION", str(conf))
+    for text, count in ((earlier, 1), (earlier.replace("; }", '; "origin=Own"; }'), 0)):
+        conf.write_text(text)
+        run()
+        run()
+        assert conf.read_text().count('"origin=Debian,label=Debian";') == count

@@ -83,18 +83,20 @@ def clock(minutes):
 
 
 @pytest.mark.core
-def test_only_security_updates_are_installed_after_one_snapshot(node):
+def test_security_updates_and_point_releases_are_installed_after_one_snapshot(node):
     node.daemon("demo", "1d")
     wait_for(lambda: "demo" in node.run("sh", "-c", "cat /proc/[0-9]*/comm", check=False).stdout, "the old program")
     node.run(*publish_command("demo", "2"))
-    node.run(*publish_command("demo", "2.1", security=False))  # a point release must not hide the security update
     node.run(*publish_command("other", "2", security=False))
+    assert node.json("update", "--check")["pending"] == ["demo", "other"] and version(node, "other") == "1"
+    assert node.json("status")["updates"]["pending"] == ["demo", "other"]
+    assert "update/held" not in node.json("alerts", "list")
     done = update(node)
     assert done.returncode == 0 and "A reboot is required for demo" in done.stdout, done.stdout
-    assert (version(node), version(node, "other"), snapshots(node)) == ("2", "1", [f"1 {MARK}"])
+    assert (version(node), version(node, "other"), snapshots(node)) == ("2", "2", [f"1 {MARK}"])
     assert not node.path(MARK).exists() and not node.follow_reboot()
     status = node.json("status")["updates"]
-    assert (status["installed"], status["pending"], status["reboot_required"]) == (["demo"], [], ["demo"])
+    assert (status["installed"], status["pending"], status["reboot_required"]) == (["demo", "other"], [], ["demo"])
     assert update(node).returncode == 0 and len(snapshots(node)) == 1
     node.run("sh", "-c", "for p in /proc/[0-9]*; do [ $(cat $p/comm) != demo ] || kill ${p#/proc/}; done", check=False)
 

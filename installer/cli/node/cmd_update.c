@@ -2,6 +2,7 @@
 /* richtfest update. */
 #include "base/core/memory.h"
 #include "base/http/report_queue.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/node/reboot.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/maintenance.h"
@@ -19,10 +20,11 @@
 #define WHAT "richtfest update"
 
 struct options {
-    bool reboot, force, unattended, json;
+    bool check, reboot, force, unattended, json;
 };
 
 static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct options, check, "check", "only list the pending updates"),
     RF_OPTION_FLAG(struct options, reboot, "reboot", "reboot afterwards if an update requires it"),
     RF_OPTION_FLAG(struct options, force, "force", "in a cluster, do not wait for the other members"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
@@ -56,7 +58,7 @@ static struct rf_update_timing timing(const struct options *options, const rf_pr
 static void emit(const struct rf_maintenance *run, enum rf_state state, const char *message)
 {
     rf_emit(run->env.events, &(struct rf_event){.step = "update",
-                                                .title = "Install security updates",
+                                                .title = "Install updates",
                                                 .state = state,
                                                 .message = message,
                                                 .seconds = -1,
@@ -136,6 +138,20 @@ static int work_and_report(const struct options *options, struct rf_maintenance 
     return outcome > 0 ? -1 : quiet ? RF_OK : (int)rf_error_code(error);
 }
 
+static int check(struct rf_maintenance *run, bool json, rf_error **err)
+{
+    if (rf_maintenance_check(run, err) < 0 || rf_update_record_save("", run->record, err) < 0)
+        return -1;
+    const json_t *pending = json_object_get(run->record, "pending");
+    if (json)
+        rf_print_json(json_pack("{s:O}", "pending", pending));
+    else
+        printf("%zu update%s pending.\n", json_array_size(pending), json_array_size(pending) == 1 ? " is" : "s are");
+    for (size_t i = 0; !json && i < json_array_size(pending); i++)
+        printf("  %s\n", json_string_value(json_array_get(pending, i)));
+    return RF_OK;
+}
+
 static int maintain(const struct options *options, rf_error **err)
 {
     rf_autoproblems rf_problems ignored = {0}; /* a mistake elsewhere in the profile must not stop security updates */
@@ -157,7 +173,11 @@ static int maintain(const struct options *options, rf_error **err)
         .record = record,
         .leave = {.profile = profile, .env = &run.env, .command = WHAT, .node_lock = &lock, .force = options->force},
         .may_leave = rf_update_may_leave(start)};
+    if (options->check)
+        return check(&run, options->json, err);
     rf_update_begin(start, record);
+    if (!rf_update_wanted(start, record) && rf_update_check_wanted(start, record))
+        rf_maintenance_check(&run, NULL); /* a node may have no archive; the update itself reports that */
     const bool reboot = rf_update_reboot_wanted(start, record);
     if (!rf_update_wanted(start, record) && !reboot && !rf_report_spool_count(RF_UPDATE_SPOOL, NULL)) {
         pass_turn(options, &run);
@@ -175,14 +195,16 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (options.unattended && (options.reboot || options.force))
         return rf_say_usage(self, "--unattended excludes --reboot and --force");
+    if (options.check && (options.reboot || options.force || options.unattended))
+        return rf_say_usage(self, "--check excludes --reboot, --force and --unattended");
     const int code = maintain(&options, &error);
     return code < 0 ? rf_say_error(error) : code;
 }
 
 const struct rf_subcommand rf_cmd_update = {
     .name = "update",
-    .usage = "[--reboot] [--force] [--json] | --unattended",
-    .summary = "install the node's security updates, after a snapshot",
+    .usage = "[--reboot] [--force] [--json] | --check [--json] | --unattended",
+    .summary = "install Debian's security updates and point releases, after a snapshot",
     .options = known,
     .help = "The node does this every night. Guests keep running unless it reboots. Ctrl-C or a lost connection does\n"
             "not interrupt the installation. If the node does not come up after --reboot, it boots the snapshot.\n"

@@ -102,7 +102,7 @@ def healthy():
         "history": [load_point(age) for age in range(2 * HOUR, 0, -180)],
         "load": [load_point(0)],
         "events": [event(7 * HOUR, "done", "backup/crm", "Backup of crm", "412 MB added"),
-                   event(5 * HOUR, "done", "update", "Install security updates", "updated libssl3t64, openssl"),
+                   event(5 * HOUR, "done", "update", "Install updates", "updated libssl3t64, openssl"),
                    event(HOUR, "done", "snapshot/crm", "Guest crm", "crm: snapshot before-upgrade")],
         "audit": [{"time": NOW - HOUR, "admin": "anna", "message": "richtfest guest snapshot crm"}],
         "profile": {"text": PROFILE},

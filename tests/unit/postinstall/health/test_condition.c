@@ -117,7 +117,8 @@ static void the_guests_report_becomes_problems(void **state)
     struct fixture fixture;
     const struct rf_node_guest *box = open_box(&fixture);
     check(box, NOW, ROOMY, "{\"application\": {\"name\": \"A\", \"version\": \"1\", \"end_of_support\": 1800000100}}");
-    assert_problems(box, NOW, "");
+    assert_problems(box, NOW - 63 * 86400, "");
+    assert_problems(box, NOW - 61 * 86400, "guest/box/support");
     assert_problems(box, NOW + 100, "guest/box/support");
     check(box, NOW + 3600, ROOMY,
           "{\"updates_problem\": \"x\", \"reboot_required\": true, \"restore_warning\": \"y\"}");

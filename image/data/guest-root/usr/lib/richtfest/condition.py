@@ -53,5 +53,6 @@ def report() -> dict:
     found = of_recipe()
     if warnings := [text for text in (member_accounts.problem(), profile_groups.problem(), lan_name.problem()) if text]:
         found["warning"] = "; ".join(filter(None, [found.get("warning"), *warnings]))
-    return {"application": debian(), **found, "updates_problem": updates.problem(),
+    return {"application": debian(), **found, "system": debian(),
+            "updates_problem": updates.problem(), "updates_pending": updates.pending(),
             "reboot_required": bool(guest.get(updates.REBOOT_DUE)), "mail_problem": outgoing_mail.problem()}

@@ -17,14 +17,14 @@ DAYS = 4  # without an answer, after which that is said
 
 
 def words():
-    """Of Debian's security updates, what a person should know."""
+    """Of Debian's updates, what a person should know."""
     try:
         known = json.loads(guest.get(STATE) or "{}")
         names, error, at = known["waiting"], known["error"], known["at"]
     except (ValueError, KeyError):
-        return "security updates: not checked yet" if os.path.exists(TIMER) else "automatic security updates are off"
+        return "updates: not checked yet" if os.path.exists(TIMER) else "automatic updates are off"
     day = time.strftime("%Y-%m-%d", time.localtime(at))
-    text = f"{len(names)} security update{'s' if names[1:] else ''} pending ({_some(names)})" if names else "no security updates pending"
+    text = f"{len(names)} update{'s' if names[1:] else ''} pending ({_some(names)})" if names else "no updates pending"
     if known.get("no_source"):
         text = "no security archive is configured: add it to /etc/apt/sources.list"
     if error:
@@ -51,6 +51,13 @@ def problem() -> str | None:
     if last + DAYS * 86400 < time.time():
         return f"no update has run for more than {DAYS} days; check richtfest-updates.timer in the guest"
     return None
+
+
+def pending() -> int | None:
+    try:
+        return len(json.loads(guest.get(STATE) or "{}")["waiting"])
+    except (ValueError, KeyError):
+        return None
 
 
 def missing_packages() -> list[str]:

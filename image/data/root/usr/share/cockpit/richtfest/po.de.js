@@ -233,7 +233,7 @@ cockpit.locale({
         "Incomplete": "Unvollständig",
         "Install": "Installieren",
         "Install now": "Jetzt installieren",
-        "Install security updates": "Sicherheitsupdates installieren",
+        "Install updates": "Updates installieren",
         "Integrity check": "Integritätsprüfung",
         "Language": "Sprache",
         "Last backup": "Letzte Sicherung",
@@ -327,7 +327,8 @@ cockpit.locale({
         "Scan the code with the WireGuard app. It contains the device's private key.":
             "Scannen Sie den Code mit der WireGuard-App. Er enthält den privaten Schlüssel des Geräts.",
         "Schedule": "Zeitplan",
-        "Security updates": "Sicherheitsupdates",
+        "System updates": "Systemupdates",
+        "Guests on a replaced QEMU": "Gäste mit ersetztem QEMU",
         "Show": "Anzeigen",
         "Show plan": "Plan anzeigen",
         "Show QR code": "QR-Code anzeigen",

@@ -53,6 +53,7 @@ interface Job { id: string; kind: string; guest?: string; title: string; running
                 success?: Outcome; failure?: Outcome; skipped?: Outcome }
 interface Updates {
     automatic: boolean; window: string | null; paused: boolean; overdue: boolean; reboot_required: string[];
+    outdated_guests?: string[];
     succeeded?: number; error?: string; postponed?: string; installed?: string[]; pending?: string[];
     deferred?: string[]; turn?: { since: number; waiting?: string };
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// The node's security updates.
+// The node's updates.
 
 import { confirmTask } from "../actions/task.js";
 import { _ } from "../lib/format.js";
@@ -7,7 +7,7 @@ import { updateVerdict } from "../lib/health.js";
 import { adminButton, age, card, facts, state, subtle } from "../lib/widgets.js";
 
 const install = () => confirmTask({
-    title: _("Install security updates"),
+    title: _("Install updates"),
     label: _("Install"),
     body: () => _("The node takes a snapshot of its system first. It does not reboot, and the guests keep running."),
     commands: () => [{ words: ["update", "--json"] }],
@@ -22,7 +22,7 @@ const reboot = () => confirmTask({
 });
 
 /** @param {Status} status */
-export const view = ({ updates }) => card("updates", _("Security updates"), facts([
+export const view = ({ updates }) => card("updates", _("System updates"), facts([
     [_("State"), [state(updateVerdict(updates)), subtle(updates.error), subtle(updates.postponed)]],
     [_("Schedule"), updates.automatic ? _("Every night") : _("Manual")],
     [_("Maintenance window"), updates.window ?? _("None")],
@@ -32,4 +32,5 @@ export const view = ({ updates }) => card("updates", _("Security updates"), fact
     [_("Waiting for the window"), updates.deferred?.join(", ")],
     [_("In maintenance"), updates.turn && [age(updates.turn.since), subtle(updates.turn.waiting)]],
     [_("Reboot required"), updates.reboot_required.join(", ")],
+    [_("Guests on a replaced QEMU"), updates.outdated_guests?.join(", ")],
 ]), [adminButton(_("Install now"), install, { small: true }), adminButton(_("Reboot"), reboot, { small: true })]);
