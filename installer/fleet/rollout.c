@@ -89,6 +89,8 @@ static char *await_health(const struct rf_fleet_batch *batch, struct rf_fleet_ta
             problem = "it has not received the profile from its cluster";
         rf_autofree char *closed = problem ? NULL : rf_fleet_unreachable(batch->fleet, task->node);
         problem = problem ?: closed;
+        if (!problem)
+            rf_fleet_row_warn(before, task->node->row);
         if (!problem || rf_now() + RETRY_SECONDS > deadline)
             return rf_strdup(problem);
         if (!told)

@@ -4,11 +4,13 @@
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "installer/fleet/call.h"
+#include "postinstall/guest/fetch.h"
 #include "postinstall/monitor/metrics.h"
 #include "profiles/drift.h"
 
 #include <fnmatch.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 enum { ANSWER_MAX = 1 << 20, TEXT_MAX = 400, NAME_MAX_BYTES = 64, LIST_MAX = 256, CLOCK_SECONDS = 900 };
@@ -111,11 +113,31 @@ static json_t *guests_of(const json_t *status)
     json_t *guests = json_array();
     for (size_t i = 0; i < json_array_size(listed) && i < LIST_MAX; i++) {
         const json_t *guest = json_array_get(listed, i);
-        json_array_append_new(guests, json_pack("{s:o,s:o,s:b}", "name", name_at(guest, "name"), "recipe",
-                                                name_at(guest, "recipe"), "healthy",
+        json_array_append_new(guests, json_pack("{s:o,s:o,s:o,s:b}", "name", name_at(guest, "name"), "state",
+                                                name_at(guest, "state"), "recipe", name_at(guest, "recipe"), "healthy",
                                                 json_is_true(json_object_get(guest, "healthy"))));
     }
     return guests;
+}
+
+static json_t *guest_updates_of(const json_t *status)
+{
+    const json_t *listed = rf_report_value(status, "watch.guests");
+    json_int_t count = 0;
+    for (size_t i = 0; i < json_array_size(listed) && i < LIST_MAX; i++) {
+        rf_autojson json_t *pending = number_at(json_array_get(listed, i), "condition.updates_pending");
+        count += MIN(json_integer_value(pending), ANSWER_MAX);
+    }
+    return json_integer(count);
+}
+
+static json_t *outdated_guests_of(const json_t *status)
+{
+    const json_t *listed = rf_report_value(status, "updates.outdated_guests");
+    json_t *names = json_array();
+    for (size_t i = 0; i < json_array_size(listed) && i < LIST_MAX; i++)
+        json_array_append_new(names, name_at(json_array_get(listed, i), ""));
+    return names;
 }
 
 /* Release 0.1 reports only libvirt's pool, whose size is 0 until it has a guest. */
@@ -152,6 +174,8 @@ static json_t *details_of(const struct rf_fleet_node *node, const json_t *status
     json_object_set_new(details, "backup_read_only",
                         json_boolean(json_is_true(rf_report_value(status, "backup.read_only"))));
     json_object_set_new(details, "pending", json_boolean(is_pending(status)));
+    json_object_set_new(details, "guest_updates_pending", guest_updates_of(status));
+    json_object_set_new(details, "outdated_guests", outdated_guests_of(status));
     return details;
 }
 
@@ -293,6 +317,29 @@ static bool stops(const json_t *problem)
                0;
 }
 
+/* An import or an installation begins with an empty guest. */
+static bool is_new_empty_guest(const json_t *before, const json_t *problem)
+{
+    const json_t *guests = json_object_get(before, "guests");
+    const char *key = rf_json_string(problem, "key") ?: "";
+    if (fnmatch("watch/*", key, FNM_PATHNAME) != 0 ||
+        !strstr(rf_json_string(problem, "message") ?: "", RF_WAITING_FOR_SYSTEM))
+        return false;
+    for (size_t i = 0; i < json_array_size(guests); i++)
+        if (is(json_array_get(guests, i), "name", key + strlen("watch/")))
+            return false;
+    return true;
+}
+
+void rf_fleet_row_warn(const json_t *before, const json_t *after)
+{
+    const json_t *problems = json_object_get(after, "problems");
+    for (size_t i = 0; i < json_array_size(problems); i++)
+        if (is_new_empty_guest(before, json_array_get(problems, i)))
+            fprintf(stderr, "richtfest: warning: %s: %s\n", rf_json_string(after, "node"),
+                    rf_json_string(json_array_get(problems, i), "message"));
+}
+
 const char *rf_fleet_row_worse(const json_t *before, const json_t *after)
 {
     const json_t *old = json_object_get(before, "problems"), *now = json_object_get(after, "problems");
@@ -301,7 +348,7 @@ const char *rf_fleet_row_worse(const json_t *before, const json_t *after)
         bool known = false;
         for (size_t k = 0; k < json_array_size(old); k++)
             known |= stops(json_array_get(old, k)) && is(json_array_get(old, k), "key", rf_json_string(problem, "key"));
-        if (!known && stops(problem))
+        if (!known && stops(problem) && !is_new_empty_guest(before, problem))
             return rf_json_string(problem, "message");
     }
     return NULL;

@@ -27,3 +27,6 @@ const char *rf_fleet_row_alert(const json_t *row, const char *key);
 
 /* Whether the node has reported that it is a member whose backup repository is not its cluster's. */
 bool rf_fleet_has_own_repository(const struct rf_fleet_node *node);
+
+/* Prints the new problems that rf_fleet_row_worse tolerates: guests that wait for their system. */
+void rf_fleet_row_warn(const json_t *before, const json_t *after);

@@ -289,6 +289,15 @@ static bool has_own_repository(const rf_node_model *model)
     return own && strcmp(own, shared ?: "") != 0;
 }
 
+static json_t *own_key_peers(const rf_profile *profile)
+{
+    json_t *names = json_array();
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
+        if (profile->access.vpn.peers[i].public_key)
+            json_array_append_new(names, json_string(profile->access.vpn.peers[i].name));
+    return names;
+}
+
 json_t *rf_trusted_keys(const rf_node_model *model)
 {
     rf_autojson json_t *patterns = json_pack("{s:b}", ".ssh/authorized_keys", true);
@@ -303,9 +312,10 @@ json_t *rf_trusted_keys(const rf_node_model *model)
     json_t *members = json_array();
     for (size_t i = 0; model->cluster && i < model->cluster->members_count; i++)
         json_array_append_new(members, json_pack("{s:s}", "node", model->cluster->members[i].id));
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "keys", search.keys, "disabled", disabled, "unknown",
-                     search.unknown, "former", rf_admins_former(model), "members", members, "readers",
-                     rf_password_readers(model), "own_repository", has_own_repository(model));
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "keys", search.keys, "own_key_peers",
+                     own_key_peers(model->profile), "disabled", disabled, "unknown", search.unknown, "former",
+                     rf_admins_former(model), "members", members, "readers", rf_password_readers(model),
+                     "own_repository", has_own_repository(model));
 }
 
 json_t *rf_keys_without_admin(const json_t *trusted)

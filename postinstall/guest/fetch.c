@@ -67,8 +67,8 @@ char *rf_fetch_waiting(const struct rf_node_guest *guest)
     const char *url = rf_guest_fetch_url(guest);
     rf_autofree char *disk = rf_guest_disk_path(guest), *shown = url ? rf_url_public(url) : NULL;
     if (guest->recipe->fetch.manual && !rf_guest_settled(guest))
-        return rf_format("waiting for its system; run 'richtfest guest import %s FILE' or 'richtfest guest cdrom %s "
-                         "ISO'",
+        return rf_format(RF_WAITING_FOR_SYSTEM "; run 'richtfest guest import %s FILE' or 'richtfest guest cdrom %s "
+                                               "ISO'",
                          guest->asked->name, guest->asked->name);
     if (!url || rf_pool_may_hang(disk) || rf_exists(disk))
         return NULL;

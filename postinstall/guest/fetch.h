@@ -33,3 +33,7 @@ char *rf_fetch_waiting(const struct rf_node_guest *guest);
 
 /* Makes RF_FETCHED_DIR. */
 int rf_fetch_directory(const rf_node_model *model, rf_error **err);
+
+/* Begins the text of rf_fetch_waiting for an empty `custom` guest. Workstations look for it, also in older nodes'
+ * status. */
+#define RF_WAITING_FOR_SYSTEM "waiting for its system"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest fleet remove-admin. Each node gets its own stored profile without the admin, so that no other pending
  * change is rolled out with it, and no failing node has to stop the others. */
+#include "base/core/printable.h"
 #include "base/core/units.h"
 #include "image/medium/signers.h"
 #include "installer/cli/fleet/removal.h"
@@ -144,13 +145,44 @@ static int show_unfinished_runs(const struct removal *self, rf_error **err)
     return 0;
 }
 
+/* Applying a profile starts every guest, and so does replacing the secrets. */
+static void list_guests_that_start(const struct rf_fleet_node *node)
+{
+    const json_t *guests = json_object_get(node->row, "guests");
+    rf_autofree char *names = NULL;
+    for (size_t i = 0; i < json_array_size(guests); i++)
+        if (strcmp(rf_json_string(json_array_get(guests, i), "state") ?: "", "shut off") == 0)
+            rf_append(&names, " %s", rf_json_string(json_array_get(guests, i), "name") ?: "?");
+    if (names)
+        fprintf(stderr, "%s: these guests are off, and will be started:%s\n", node->id, names);
+}
+
+/* NULL if there are none. */
+static char *peers_with_own_keys(const struct rf_fleet_node *node)
+{
+    const json_t *peers = json_object_get(node->trusted, "own_key_peers");
+    rf_autofree char *names = NULL;
+    for (size_t i = 0; i < json_array_size(peers); i++)
+        rf_append(&names, " %.64s", json_string_value(json_array_get(peers, i)) ?: "?");
+    return names ? rf_printable(rf_format("these VPN peers have their own `public_key`, and keep their access until "
+                                          "you remove them from the profile:%s",
+                                          names))
+                 : NULL;
+}
+
 static bool confirm(const struct removal *self)
 {
     const struct rf_fleet_options *options = &self->command.options;
     size_t count = 0;
     FOR_TASKS(task, self)
     {
+        const bool changes = task->state == RF_TASK_UNTOUCHED || (options->replace_secrets && !task->failure);
+        rf_autofree char *peers = peers_with_own_keys(task->node);
         count += task->state == RF_TASK_UNTOUCHED;
+        if (changes)
+            list_guests_that_start(task->node);
+        if (changes && peers)
+            fprintf(stderr, "%s: %s\n", task->node->id, peers);
         if (task->failure)
             fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
         if (task->payload && json_object_size(task->node->peers) && self->command.fleet.left_out) {
@@ -160,10 +192,12 @@ static bool confirm(const struct removal *self)
     }
     rf_fleet_admin_preview(&self->command.fleet, self->name, self->keys);
     if (options->replace_secrets)
-        fputs("Replacing the secrets disconnects every VPN device of these customers until it is set up again.\n",
+        fputs("Replacing the secrets disconnects every VPN device without its own `public_key` until it is set up "
+              "again.\n",
               stderr);
     rf_autofree char *question =
-        rf_format("Delete %s from the profiles and from %zu node%s?", self->name, count, count == 1 ? "" : "s");
+        rf_format("Delete %s from the profiles and from %zu node%s%s?", self->name, count, count == 1 ? "" : "s",
+                  options->replace_secrets ? ", and replace the secrets wherever that is due" : "");
     return options->yes || rf_fleet_confirm(question, "--yes");
 }
 
@@ -255,6 +289,8 @@ static void warn_of_leftovers(const struct removal *self)
     FOR_TASKS(task, self)
     {
         json_t *texts = rf_fleet_leftovers(task->node, self->keys);
+        rf_autofree char *peers = self->command.options.replace_secrets ? peers_with_own_keys(task->node) : NULL;
+        json_array_append_new(texts, json_string(peers));
         for (size_t i = 0; i < json_array_size(texts); i++)
             fprintf(stderr, "richtfest: warning: %s: %s\n", task->node->id,
                     json_string_value(json_array_get(texts, i)));
@@ -293,7 +329,7 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
 }
 
 static const struct rf_option known[] = {
-    RF_FLEET_FLAG(replace_secrets, "replace-secrets", "also run `admin revoke`, which disconnects every VPN device"),
+    RF_FLEET_FLAG(replace_secrets, "replace-secrets", "also run `admin revoke`, which replaces the VPN's keys"),
     RF_FLEET_FLAG(again, "again", "replace the secrets even where an earlier run has"),
     RF_FLEET_LIST(keys, "key", "FINGERPRINT", "also look for this key of the admin; may be repeated"),
     RF_FLEET_LIST(not_keys, "not-key", "FINGERPRINT",
