@@ -39,14 +39,35 @@ static void tell_read(void *data, uint64_t done)
     tell(data, done, 0);
 }
 
+static const char *expected(const struct rf_download *download)
+{
+    return download->sha256 ?: download->sha512;
+}
+
+static const char *algorithm(const struct rf_download *download)
+{
+    return download->sha256 ? "SHA-256" : "SHA-512";
+}
+
+/* 1 if the file has the download's checksum, 0 if it has the one in `ret_found`, or -1. `env` may be NULL. */
+static int matches(const struct rf_download *download, const char *path, struct rf_step_env *env,
+                   char ret_found[RF_SHA512_HEX], rf_error **err)
+{
+    if ((download->sha256 ? rf_sha256_file(path, ret_found, env ? tell_read : NULL, env, err)
+                          : rf_sha512_file(path, ret_found, err)) < 0)
+        return -1;
+    return strcmp(ret_found, expected(download)) == 0;
+}
+
+static int is_complete(const struct rf_download *download, struct rf_step_env *env, rf_error **err)
+{
+    char found[RF_SHA512_HEX];
+    return rf_exists(download->path) ? matches(download, download->path, env, found, err) : 0;
+}
+
 int rf_download_right(const char *path, const char *sha256, struct rf_step_env *env, rf_error **err)
 {
-    char found[RF_SHA256_HEX];
-    if (!rf_exists(path))
-        return 0;
-    if (rf_sha256_file(path, found, tell_read, env, err) < 0)
-        return -1;
-    return strcmp(found, sha256) == 0;
+    return is_complete(&(struct rf_download){.path = path, .sha256 = sha256}, env, err);
 }
 
 /* One file while it comes. */
@@ -150,13 +171,12 @@ static int transfer(struct work *work, const char *url, rf_error **err)
     return fsync(work->fd) < 0 ? fail_writing(work, err) : 0;
 }
 
-/* 1 right, 0 other bytes (*ret_sha256: which), -1. What is wrong is not gone on with. */
-static int compare(struct work *work, char ret_sha256[RF_SHA256_HEX], rf_error **err)
+/* As `matches`. A wrong part is emptied. */
+static int compare(struct work *work, char ret_found[RF_SHA512_HEX], rf_error **err)
 {
-    if (rf_sha256_file(work->part, ret_sha256, NULL, NULL, err) < 0)
-        return -1;
-    if (strcmp(ret_sha256, work->download->sha256) == 0)
-        return 1;
+    const int right = matches(work->download, work->part, NULL, ret_found, err);
+    if (right)
+        return right;
     return ftruncate(work->fd, 0) < 0 ? fail_writing(work, err) : 0;
 }
 
@@ -165,7 +185,7 @@ static char *wrong_key(const struct work *work, const char *url)
 {
     char digest[RF_SHA256_HEX];
     rf_sha256(url, strlen(url), digest);
-    return rf_format("%s %s", digest, work->download->sha256);
+    return rf_format("%s %s", digest, expected(work->download));
 }
 
 /* ".NAME.wrong"; the caller frees it. */
@@ -201,15 +221,15 @@ static int refuse_wrong(const struct work *work, const char *url, rf_error **err
     *work->fault = RF_FETCH_WRONG;
     rf_autofree char *shown = rf_url_public(url);
     return rf_fail(err, RF_FAILED,
-                   "the checksum of %s was wrong (expected SHA-256 %s) less than a day ago; wait a day or remove %s to "
+                   "the checksum of %s was wrong (expected %s %s) less than a day ago; wait a day or remove %s to "
                    "download it again",
-                   shown, work->download->sha256, path);
+                   shown, algorithm(work->download), expected(work->download), path);
 }
 
 /* A beginning of another file (of an older version, of another place) makes the whole wrong: then once more, from the start. */
 static int take(struct work *work, const char *url, rf_error **err)
 {
-    char sha256[RF_SHA256_HEX];
+    char found[RF_SHA512_HEX];
     const uint64_t heavy = work->download->heavy ? work->download->heavy : HEAVY;
     bool begun = size_of(work) > 0, much = false;
     int right = 0;
@@ -220,7 +240,7 @@ static int take(struct work *work, const char *url, rf_error **err)
         if (transfer(work, url, err) < 0)
             return -1;
         much = (uint64_t)size_of(work) >= heavy;
-        right = compare(work, sha256, err);
+        right = compare(work, found, err);
     }
     if (right != 0)
         return right < 0 ? -1 : 0;
@@ -228,8 +248,8 @@ static int take(struct work *work, const char *url, rf_error **err)
         note_wrong(work, url);
     *work->fault = RF_FETCH_WRONG;
     rf_autofree char *shown = rf_url_public(url);
-    return rf_fail(err, RF_FAILED, "the checksum of %s is wrong (SHA-256 %s instead of %s); file rejected", shown,
-                   sha256, work->download->sha256);
+    return rf_fail(err, RF_FAILED, "the checksum of %s is wrong (%s %s instead of %s); file rejected", shown,
+                   algorithm(work->download), found, expected(work->download));
 }
 
 static int name_it(const struct work *work, rf_error **err)
@@ -270,7 +290,7 @@ int rf_download(const struct rf_download *download, struct rf_step_env *env, enu
         *fault = RF_FETCH_NO_ANSWER;
         if (open_part(&work, err) < 0)
             return -1;
-        const int right = rf_download_right(download->path, download->sha256, env, err);
+        const int right = is_complete(download, env, err);
         if (right < 0)
             return -1;
         if (right > 0) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Files that are known by their SHA-256: fetched once, from the first of several places that has the right bytes. */
+/* Files that are known by their checksum: fetched once, from the first of several places that has the right bytes. */
 #pragma once
 
 #include "base/http/fetch.h"
@@ -10,6 +10,7 @@
 struct rf_download {
     const char *const *urls; /* tried in this order; NULL-terminated */
     const char *sha256;      /* 64 lower-case digits */
+    const char *sha512;      /* instead, if `sha256` is NULL */
     const char *path;        /* where it gets its name when it is complete and right; its directory exists */
     uint64_t max;            /* bytes: a larger answer is refused before the disk is full of it */
     uint64_t room;           /* bytes that may be written now, beyond what an earlier run has left; 0: any number */

@@ -9,8 +9,11 @@
 
 #include <libxml/parser.h>
 #include <string.h>
+#include <time.h>
 
 enum { ANSWER_MAX = 1 << 20, CATALOG_MAX = 96 << 20, SECONDS = 600, STALL_SECONDS = 30, ATTEMPTS = 2, URL_MAX = 2048 };
+
+enum { URLS_MAX = 8 };
 
 #define CONFIGURATION "releases.json"
 #define APP_AUTHORITY "app-authority.pem"
@@ -75,21 +78,36 @@ static char *fetch(const char *url, size_t max, rf_error **err)
     return NULL;
 }
 
-/* The text of a child of the root element, or NULL. */
-static char *element_text(const char *xml, const char *name)
+static void collect(json_t *texts, const xmlNode *parent, const char *name, const char *inner)
+{
+    for (const xmlNode *child = parent ? parent->children : NULL; child; child = child->next) {
+        if (child->type != XML_ELEMENT_NODE || !xmlStrEqual(child->name, BAD_CAST name))
+            continue;
+        xmlChar *content = inner ? NULL : xmlNodeGetContent(child);
+        if (inner)
+            collect(texts, child, inner, NULL);
+        else
+            json_array_append_new(texts, json_string((const char *)content));
+        xmlFree(content);
+    }
+}
+
+/* The texts of the root's children `name`, or of their children `inner`. */
+static json_t *element_texts(const char *xml, const char *name, const char *inner)
 {
     xmlDoc *document =
         xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-    const xmlNode *root = document && !document->intSubset ? xmlDocGetRootElement(document) : NULL;
-    char *text = NULL;
-    for (const xmlNode *child = root ? root->children : NULL; child && !text; child = child->next)
-        if (child->type == XML_ELEMENT_NODE && xmlStrEqual(child->name, BAD_CAST name)) {
-            xmlChar *content = xmlNodeGetContent(child);
-            text = rf_strdup((const char *)content);
-            xmlFree(content);
-        }
+    json_t *texts = json_array();
+    collect(texts, document && !document->intSubset ? xmlDocGetRootElement(document) : NULL, name, inner);
     xmlFreeDoc(document);
-    return text;
+    return texts;
+}
+
+/* The text of a child of the root element, or NULL. */
+static char *element_text(const char *xml, const char *name)
+{
+    rf_autojson json_t *texts = element_texts(xml, name, NULL);
+    return rf_strdup(json_string_value(json_array_get(texts, 0)));
 }
 
 /* The guest would also open file: URLs. */
@@ -139,17 +157,39 @@ static json_t *verified(const rf_feed *feed, const char *app, json_t *offer, rf_
     return RF_STEAL(release);
 }
 
+/* <url> is the publisher's own host, which is slow; <downloads> has faster ones first. */
+static json_t *server_offer(const char *answer, const char *version)
+{
+    rf_autojson json_t *listed = element_texts(answer, "downloads", "zip"), *seen = json_object();
+    rf_autofree char *own = element_text(answer, "url"), *signature = element_text(answer, "signature");
+    rf_autofree char *end = element_text(answer, "eolDate");
+    json_t *offer = json_pack("{s:s,s:s*,s:[]}", "version", version, "signature", signature, "mirrors");
+    json_array_append_new(listed, json_string(own));
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        const char *url = json_string_value(json_array_get(listed, i));
+        if (!is_web_url(url) || json_object_get(seen, url) || json_object_size(seen) == URLS_MAX)
+            continue;
+        if (json_object_size(seen))
+            json_array_append_new(json_object_get(offer, "mirrors"), json_string(url));
+        else
+            json_object_set_new(offer, "url", json_string(url));
+        json_object_set(seen, url, json_true());
+    }
+    const char *rest = end ? strptime(end, "%F", &(struct tm){0}) : NULL;
+    if (rest && !*rest)
+        json_object_set_new(offer, "end_of_support", json_string(end));
+    return offer;
+}
+
 static json_t *verify_server(const rf_feed *feed, const char *answer, const char *version, const char *known,
                              rf_error **err)
 {
-    rf_autofree char *url = element_text(answer, "url"), *signature = element_text(answer, "signature");
     if (rf_version_compare(version, known) < 0)
         rf_fail(err, RF_BAD_MACHINE, "it is older than %s", known);
     else if (rf_version_major(version) != rf_version_major(known))
         rf_fail(err, RF_BAD_MACHINE, "it is not a %u.x release", rf_version_major(known));
     else
-        return verified(feed, NULL,
-                        json_pack("{s:s,s:s*,s:s*}", "version", version, "url", url, "signature", signature), err);
+        return verified(feed, NULL, server_offer(answer, version), err);
     return NULL;
 }
 

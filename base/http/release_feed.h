@@ -4,9 +4,9 @@
  * directory configures this with releases.json, release-key.pem and app-authority.pem.
  *
  * A release is {"version", "url", "sha512", "signature"}, for an app also "certificate", and is owned by the caller.
- * The signature covers only "sha512", so the version
- * must be confirmed inside the archive. RF_FAILED: the publisher gave no usable answer. RF_BAD_MACHINE: it offered a
- * release that must be refused.
+ * The server's also has "mirrors", and perhaps the day "end_of_support". The signature covers only "sha512", so the
+ * version must be confirmed inside the archive. RF_FAILED: the publisher gave no usable answer. RF_BAD_MACHINE: it
+ * offered a release that must be refused.
  */
 #pragma once
 

@@ -14,6 +14,15 @@ enum { RECORD_MAX = 64 << 10 };
 #define RECORD "release.json" /* in the piece: the release, with "name", "sha256", "major" and "pinned" */
 
 /* Without a SHA-256, if the release has none yet. */
+static char **mirrors_of(const json_t *release)
+{
+    const json_t *listed = json_object_get(release, "mirrors");
+    char **mirrors = rf_alloc((json_array_size(listed) + 1) * sizeof(*mirrors));
+    for (size_t i = 0; i < json_array_size(listed); i++)
+        mirrors[i] = rf_strdup(json_string_value(json_array_get(listed, i)) ?: "");
+    return mirrors;
+}
+
 static struct rf_artefact artefact_of(const struct rf_followed *followed, const json_t *release)
 {
     const struct rf_artefact *pin = followed->artefact;
@@ -24,7 +33,7 @@ static struct rf_artefact artefact_of(const struct rf_followed *followed, const 
                                 .version = rf_strdup(version),
                                 .file = rf_format("%s-%s.%s", pin->name, version, format),
                                 .url = rf_strdup(rf_json_string(release, "url")),
-                                .mirrors = rf_alloc(sizeof(char *)),
+                                .mirrors = mirrors_of(release),
                                 .sha256 = rf_strdup(rf_json_string(release, "sha256")),
                                 .signed_sha512 = rf_strdup(rf_json_string(release, "sha512")),
                                 .pinned = rf_strdup(rf_json_string(release, "pinned")),

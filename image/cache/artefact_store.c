@@ -112,13 +112,18 @@ static void tell(void *data, uint64_t done, uint64_t total)
         rf_step_progress(data, done, total, "bytes");
 }
 
+static int refuse_unsigned(const char *from, rf_error **err)
+{
+    return rf_fail(err, RF_BAD_MACHINE, "%s does not match the publisher's signature; file rejected", from);
+}
+
 static int check_signed_sum(const struct rf_artefact *artefact, const char *path, const char *from, rf_error **err)
 {
     char sha512[RF_SHA512_HEX];
     if (rf_sha512_file(path, sha512, err) < 0)
         return -1;
     if (strcmp(sha512, artefact->signed_sha512) != 0)
-        return rf_fail(err, RF_BAD_MACHINE, "%s does not match the publisher's signature; file rejected", from);
+        return refuse_unsigned(from, err);
     return 0;
 }
 
@@ -183,6 +188,7 @@ static int download_pinned(struct attempt *attempt, const char *url, rf_error **
     const char *const urls[] = {url, NULL};
     const struct rf_download download = {.urls = urls,
                                          .sha256 = attempt->artefact->sha256,
+                                         .sha512 = attempt->artefact->signed_sha512,
                                          .path = attempt->file,
                                          .max = attempt->artefact->size,
                                          .pause_max = PAUSE_MAX,
@@ -190,9 +196,18 @@ static int download_pinned(struct attempt *attempt, const char *url, rf_error **
                                          .attempts = ATTEMPTS,
                                          .unreachable = mark_dead,
                                          .data = attempt->store};
-    if (rf_download(&download, attempt->env, NULL, err) < 0)
+    enum rf_fetch_fault fault;
+    rf_autofree char *shown = rf_url_public(url);
+    if (rf_download(&download, attempt->env, &fault, err) < 0) {
+        if (download.sha256 || fault != RF_FETCH_WRONG)
+            return -1;
+        rf_error_free(RF_STEAL(*err));
+        return refuse_unsigned(shown, err);
+    }
+    if (download.sha256)
+        snprintf(attempt->sha256, sizeof(attempt->sha256), "%s", download.sha256);
+    else if (rf_sha256_file(attempt->file, attempt->sha256, NULL, NULL, err) < 0)
         return -1;
-    snprintf(attempt->sha256, sizeof(attempt->sha256), "%s", download.sha256);
     if (chmod(attempt->file, 0644) < 0) /* like every other file in the cache */
         return rf_fail_errno(err, RF_FAILED, errno, "cannot set the permissions of %s", attempt->file);
     return 0;
@@ -226,7 +241,8 @@ static bool take_url(struct attempt *attempt, const char *url)
 {
     rf_error *error = NULL;
     if (refuse_dead(attempt->store, url, &error) == 0 &&
-        (attempt->artefact->sha256 ? download_pinned : download_unpinned)(attempt, url, &error) == 0)
+        (attempt->artefact->sha256 || attempt->artefact->signed_sha512 ? download_pinned
+                                                                       : download_unpinned)(attempt, url, &error) == 0)
         return true;
     note_failure(attempt, error);
     return false;

@@ -32,15 +32,17 @@ def test_a_broken_application_does_not_hide_the_updates(tmp_path, monkeypatch):
     assert condition.report()["reboot_required"] is True
 
 
-@pytest.mark.parametrize("major, first_month_without", [(32, (2026, 10)), (34, (2027, 7)), (36, (2028, 2))])
-def test_nextcloud_is_supported_for_a_year(tmp_path, monkeypatch, major, first_month_without):
+@pytest.mark.parametrize("major, day", [(34, (2027, 6, 9)), (35, (2027, 9, 21)), (36, (2027, 12, 1))])
+def test_nextclouds_support_ends_on_the_announced_day(tmp_path, monkeypatch, major, day):
     monkeypatch.delitem(sys.modules, "upgrade_application", raising=False)
     application = load(NEXTCLOUD / "recipe_application.py", "recipe_application")
     monkeypatch.setattr(application.upgrade_application, "TREE", str(tmp_path))
+    monkeypatch.setattr(application.release, "SUPPORT", str(tmp_path / "support"))
+    application.release.remember_support({"version": "35.0.1", "end_of_support": "2027-09-21"})
     (tmp_path / "version.php").write_text(f"$OC_VersionString = '{major}.0.4';")
     assert application.report()["application"] == {
         "name": "Nextcloud", "version": f"{major}.0.4",
-        "end_of_support": calendar.timegm((*first_month_without, 1, 0, 0, 0))}
+        "end_of_support": calendar.timegm((*day, 0, 0, 0))}
 
 
 def test_a_restored_nextcloud_gets_a_new_fingerprint_or_says_why_not(monkeypatch):

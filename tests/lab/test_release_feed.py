@@ -2,6 +2,7 @@
 """`artefact fetch`, and so `image build`, against a local copy of Nextcloud's update server and app store."""
 
 import hashlib
+import importlib
 import json
 import pathlib
 import shutil
@@ -12,7 +13,7 @@ import pytest
 from richtfest_lab import host
 from richtfest_lab.inputs.code_signing import CodeSigning
 from richtfest_lab.inputs.copies import Copies
-from richtfest_lab.network.httpd import Server
+from richtfest_lab.network.httpd import Answer, Server
 from richtfest_lab.network.publisher import REVOKED, UPDATES, Publisher, app_archive, server_archive
 
 pytestmark = pytest.mark.core
@@ -199,3 +200,39 @@ def test_the_shipped_key_accepts_a_real_certificate_and_revocation_list(builder,
     publisher.site.pages[REVOKED] = (Copies().tree("nextcloud") / "resources/codesigning/root.crl").read_bytes()
     publisher.offer_app("34.0.4", "calendar", calendar(publisher), certificate=tmp_path / "real.crt")
     builder.assert_refused("is refused: the signature is not the publisher's")
+
+
+class Resumable(Answer):
+    """Honours ranges, and breaks each transfer after a third of the content."""
+
+    def __init__(self, content):
+        self.content, self.starts = content, []
+
+    def answer(self, handler):
+        start, size = int(handler.headers.get("Range", "bytes=0-")[6:-1]), len(self.content)
+        self.starts.append(start)
+        handler.start(206 if start else 200, "application/zip", size - start,
+                      **{"Content-Range": f"bytes {start}-{size - 1}/{size}"} if start else {})
+        handler.wfile.write(self.content[start:start + size // 3 + 1])
+        handler.close_connection = True
+
+
+def test_mirrors_come_first_and_a_broken_download_is_resumed(builder, publisher):
+    archive, pages = server_archive("34.0.6"), publisher.site.pages
+    publisher.offer_server("34.0.6", archive)
+    pages["/mirror.zip"] = mirror = Resumable(archive)
+    listed = "".join(f"<zip>{publisher.base}/{name}.zip</zip>" for name in ("missing", "mirror"))
+    pages[UPDATES] = pages[UPDATES].replace("</nextcloud>", f"<downloads>{listed}</downloads></nextcloud>")
+    builder.run("fetch")
+    assert builder.versions()["nextcloud"] == "34.0.6" and not publisher.site.asked("/nextcloud-34.0.6.zip")
+    assert mirror.starts == [part * (len(archive) // 3 + 1) for part in range(3)]
+
+
+def test_a_guest_resumes_a_broken_download(publisher, tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(f"{host.TOP}/image/data/guest-root/usr/lib/richtfest")
+    monkeypatch.setattr("sys.dont_write_bytecode", True)
+    release, content = importlib.import_module("release"), bytes(range(256)) * 99
+    monkeypatch.setattr(release, "proxies", lambda _: {})
+    publisher.site.pages["/a.zip"] = answer = Resumable(content)
+    release.download_from(f"{publisher.base}/a.zip", {"sha256": hashlib.sha256(content).hexdigest()}, tmp_path / "a")
+    assert (tmp_path / "a").read_bytes() == content and len(answer.starts) == 3

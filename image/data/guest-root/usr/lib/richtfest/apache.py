@@ -9,6 +9,10 @@ TEXT = """# Written by richtfest; changes are overwritten. A site may say otherw
 <IfModule reqtimeout_module>
     RequestReadTimeout header=0 body=0
 </IfModule>
+# With "-gzip" in its ETag, a WebDAV client would get a false conflict when it saves a text file.
+<IfModule deflate_module>
+    DeflateAlterETag NoChange
+</IfModule>
 """
 
 

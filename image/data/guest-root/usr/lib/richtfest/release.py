@@ -13,6 +13,7 @@ for the apps and may look for compatible ones itself.
 """
 import hashlib
 import http.client
+import json
 import os
 import re
 import shutil
@@ -21,7 +22,7 @@ import types
 import urllib.parse
 import urllib.request
 import zipfile
-from typing import NamedTuple
+from typing import BinaryIO, NamedTuple
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
@@ -30,6 +31,7 @@ import unpack
 FORMATS = {b"BZh": "tar.bz2", b"\x1f\x8b": "tar.gz", b"\xfd7zXZ": "tar.xz", b"PK": "zip"}
 TIMEOUT = 120
 SIZE_MAX = 2 << 30
+SUPPORT = "/var/lib/richtfest/end-of-support.json"  # {major version: day}, as the publisher has announced
 STAGE = ".upgrade"  # appended to the application's directory
 
 
@@ -70,23 +72,54 @@ def checksum(wanted: dict) -> tuple[str, str]:
     return algorithm, wanted[algorithm].lower()
 
 
+def append_rest(url: str, file: BinaryIO) -> None:
+    """Continues at the file's end, or from its start if the server ignores the range."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler(proxies(urllib.parse.urlsplit(url).hostname)))
+    headers = {"Range": f"bytes={file.tell()}-"} if file.tell() else {}
+    with opener.open(urllib.request.Request(url, headers=headers), timeout=TIMEOUT) as response:
+        if response.status != http.HTTPStatus.PARTIAL_CONTENT:
+            file.seek(0)
+            file.truncate()
+        while file.tell() <= SIZE_MAX and (block := response.read1(1 << 20)):
+            file.write(block)
+        if getattr(response, "length", None) and file.tell() <= SIZE_MAX:
+            raise ConnectionError("the connection ended early")
+
+
+def transfer(url: str, file: BinaryIO) -> None:
+    """Tries again as long as each attempt gets further."""
+    while True:
+        before = file.tell()
+        try:
+            return append_rest(url, file)
+        except (OSError, http.client.HTTPException):
+            if file.tell() <= before:
+                raise
+
+
 def download_from(url: str, wanted: dict, path: str) -> None:
     """Messages name only the host, because the URL may hold a token."""
     host, (algorithm, expected) = urllib.parse.urlsplit(url).hostname, checksum(wanted)
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler(proxies(host)))
-    digest, what = hashlib.new(algorithm), f"the app {wanted['name']}" if "name" in wanted else "the release"
-    try:
-        with opener.open(url, timeout=TIMEOUT) as response, open(path, "wb") as file:
-            while block := response.read(1 << 20):
-                digest.update(block)
-                if file.write(block) and file.tell() > SIZE_MAX:
-                    raise RuntimeError(f"{what} from {host} is larger than {SIZE_MAX >> 30} GiB")
-    except (OSError, http.client.HTTPException) as why:
-        cause = why if isinstance(why, OSError) else type(why).__name__
-        raise RuntimeError(f"cannot download {what} from {host}: {cause}") from None
-    if digest.hexdigest() != expected:
-        raise RuntimeError(f"{what} from {host} does not match the publisher's signature" if algorithm == "sha512"
-                           else f"{what} from {host} has the checksum {digest.hexdigest()}, not {expected}")
+    what = f"the app {wanted['name']}" if "name" in wanted else "the release"
+    with open(path, "a+b") as file:
+        resumed = file.tell() > 0
+        try:
+            transfer(url, file)
+        except (OSError, http.client.HTTPException) as why:
+            cause = why if isinstance(why, OSError) else type(why).__name__
+            raise RuntimeError(f"cannot download {what} from {host}: {cause}") from None
+        size = file.tell()
+        file.seek(0)
+        found = hashlib.file_digest(file, algorithm).hexdigest()
+    if found == expected:
+        return None
+    os.unlink(path)
+    if resumed:  # the previous server may have sent the wrong part
+        return download_from(url, wanted, path)
+    if size > SIZE_MAX:
+        raise RuntimeError(f"{what} from {host} is larger than {SIZE_MAX >> 30} GiB")
+    raise RuntimeError(f"{what} from {host} does not match the publisher's signature" if algorithm == "sha512"
+                       else f"{what} from {host} has the checksum {found}, not {expected}")
 
 
 def download(wanted: dict, path: str) -> None:
@@ -194,9 +227,20 @@ def installed(application: types.ModuleType) -> dict:
             "apps": {name: show(version) for name, version in present_apps(application).items()}}
 
 
+def announced_support() -> dict[str, str]:
+    return json.loads(guest.get(SUPPORT) or "{}")
+
+
+def remember_support(wanted: dict) -> None:
+    if "end_of_support" in wanted:
+        major = str(parse(wanted["version"]).major)
+        guest.put(SUPPORT, json.dumps(announced_support() | {major: wanted["end_of_support"]}) + "\n")
+
+
 def prepare(application: types.ModuleType, wanted: dict) -> str | None:
     """Downloads and checks the release and its apps without touching the application. If there is nothing to install,
     it returns the note for the administrator."""
+    remember_support(wanted)
     try:
         tree, note = stage_release(application, wanted)
         if stage_apps(application, wanted) or tree:

@@ -9,17 +9,18 @@ import release
 import upgrade_application
 
 UNITS = ("apache2.service", "php8.4-fpm.service", "richtfest-nextcloud-cron.timer", "richtfest-nextcloud-cron.service")
-# Year and month of each major release: https://github.com/nextcloud/server/wiki/Maintenance-and-Release-Schedule
-RELEASED = {30: (2024, 9), 31: (2025, 2), 32: (2025, 9), 33: (2026, 2), 34: (2026, 6), 35: (2026, 9)}
-MONTHS_APART, MONTHS_SUPPORTED = 4, 12
+# From config/major_versions.json of nextcloud-releases/updater_server.
+SUPPORTED_UNTIL = {"30": "2025-09-14", "31": "2026-02-25", "32": "2026-09-27", "33": "2027-02-18", "34": "2027-06-09"}
+MONTHS_APART = 3  # at least
 
 
 def end_of_support(major: int) -> int:
-    """Support lasts to the end of the month. Releases that the table lacks are assumed to follow the usual schedule."""
-    known = min(RELEASED, key=lambda other: abs(other - major))
-    year, month = RELEASED[known]
-    years, month = divmod(month + (major - known) * MONTHS_APART + MONTHS_SUPPORTED, 12)
-    return calendar.timegm((year + years, month + 1, 1, 0, 0, 0))
+    """For a release without an announced day, the earliest that the usual schedule gives."""
+    days = SUPPORTED_UNTIL | release.announced_support()
+    known = min(days, key=lambda other: abs(int(other) - major))
+    year, month, day = map(int, days[known].split("-"))
+    years, month = divmod(month - 1 + (major - int(known)) * MONTHS_APART, 12)
+    return calendar.timegm((year + years, month + 1, day if int(known) == major else 1, 0, 0, 0))
 
 
 def report() -> dict:
