@@ -457,6 +457,24 @@ def test_a_windows_guest_gets_join_data_with_its_accounts_password(domain):
     for text in ("WIN1\0", "Aa1-windows-password\0", "ad.test.example\0", DC):
         assert text.encode("utf-16-le") in blob
     assert binds(domain.dc, "WIN1$", "Aa1-windows-password")
+    shown = domain.dc.run("samba-tool", "computer", "show", "WIN1", "--attributes=objectSid").stdout
+    sid = shown.split("objectSid: ")[1].strip()
+    *parts, rid = map(int, sid.split("-")[3:])
+    at = blob.index(f"{sid}\0".encode("utf-16-le"))
+    assert int.from_bytes(blob[at - 20:at - 16], "little") == rid
+    assert b"".join(part.to_bytes(4, "little") for part in parts) in blob
+    assert "S-1-5-210".encode("utf-16-le") not in blob
     domain.dc.run("samba-tool", "computer", "create", "PC1")
     refused = enrol("PC1", check=False)
     assert refused.returncode == 2 and "another computer named PC1" in refused.stdout
+
+
+@pytest.mark.core
+def test_windows_gets_a_group_policy_for_time_requests_that_can_be_signed(domain):
+    listed = domain.dc.run("samba-tool", "gpo", "listall", "-H", "/var/lib/samba/private/sam.ldb").stdout
+    guid = next(block for block in listed.split("\n\n") if "time synchronization" in block).split()[2]
+    links = domain.dc.run("samba-tool", "gpo", "getlink", "DC=ad,DC=test,DC=example", "-H",
+                          "/var/lib/samba/private/sam.ldb").stdout
+    policy = domain.dc.path(f"/var/lib/samba/sysvol/ad.test.example/Policies/{guid}/Machine/Registry.pol").read_bytes()
+    assert guid in links and "SignatureAuthAllowed".encode("utf-16-le") in policy and policy.endswith(bytes(4) + b"]\0")
+    domain.dc.run("samba-tool", "ntacl", "sysvolcheck")
