@@ -58,7 +58,7 @@ struct rf_recipe_fetch {
 
 /* The settings that choose the machine instead of the recipe; or NULL. */
 struct rf_recipe_machine {
-    char *firmware, *tpm, *drivers, *clock, *hyperv, *uuid;
+    char *firmware, *tpm, *drivers, *clock, *hyperv, *uuid, *nic_name;
 };
 
 /* How the node's reverse proxy shows the guest to the world. */
@@ -94,6 +94,7 @@ typedef struct rf_recipe {
     bool plain;               /* devices that every system has drivers for, instead of virtio */
     bool scsi;                /* virtio, with the disks on a SCSI controller */
     char *smbios_uuid;        /* NULL: the domain's */
+    char *nic_name;           /* what Linux is to call the NIC that has the guest's `mac`; or NULL */
     bool local_clock, hyperv; /* as Windows expects them */
     struct rf_recipe_size defaults, minimums;
     struct rf_recipe_setting *settings;

@@ -50,7 +50,7 @@ void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
 {
     struct rf_reader fetch = rf_reader_map(root, "fetch"), machine = rf_reader_map(root, "machine");
     RF_READER_KNOWN(&fetch, "url", "sha256", "format", "installer", "manual");
-    RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers", "clock", "hyperv", "uuid");
+    RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers", "clock", "hyperv", "uuid", "nic_name");
     if (rf_reader_boolean(&fetch, "manual", false)) {
         RF_READER_KNOWN(&fetch, "manual");
         recipe->fetch.manual = true;
@@ -71,7 +71,9 @@ void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
                                        .drivers = read_setting(recipe, &machine, "drivers", "choice", false),
                                        .clock = read_setting(recipe, &machine, "clock", "choice", false),
                                        .hyperv = read_setting(recipe, &machine, "hyperv", "boolean", false),
-                                       .uuid = read_setting(recipe, &machine, "uuid", "uuid", false)};
+                                       .uuid = read_setting(recipe, &machine, "uuid", "uuid", false),
+                                       .nic_name = read_setting(recipe, &machine, "nic_name", "choice", false)};
+        check_choices(recipe, &machine, "nic_name", recipe->machine.nic_name, RF_ARGV("ens18", "enp6s18", "enp0s3"));
         check_choices(recipe, &machine, "clock", recipe->machine.clock, RF_ARGV("utc", "local"));
         check_choices(recipe, &machine, "firmware", recipe->machine.firmware, RF_ARGV("bios", UEFI));
         check_choices(recipe, &machine, "drivers", recipe->machine.drivers, RF_ARGV("virtio", SCSI, PLAIN));
@@ -89,6 +91,8 @@ void rf_recipe_free_fetch(rf_recipe *recipe)
     free(recipe->machine.clock);
     free(recipe->machine.hyperv);
     free(recipe->machine.uuid);
+    free(recipe->machine.nic_name);
+    free(recipe->nic_name);
     free(recipe->smbios_uuid);
 }
 
@@ -164,6 +168,8 @@ void rf_recipe_choose(rf_recipe *recipe, const json_t *settings)
     recipe->scsi = is_word(settings, recipe->machine.drivers, SCSI);
     free(recipe->smbios_uuid);
     recipe->smbios_uuid = rf_strdup(rf_json_string(settings, recipe->machine.uuid));
+    free(recipe->nic_name);
+    recipe->nic_name = rf_strdup(rf_json_string(settings, recipe->machine.nic_name));
     recipe->local_clock = is_word(settings, recipe->machine.clock, "local");
     recipe->hyperv = json_is_true(json_object_get(settings, recipe->machine.hyperv));
     recipe->publish.body =

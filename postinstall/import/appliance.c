@@ -173,6 +173,12 @@ static int open_package(struct rf_appliance *appliance, const struct rf_disk_sou
 
 static int add_file(struct rf_appliance *appliance, const char *file, rf_error **err)
 {
+    autosource struct rf_disk_source source = {0};
+    if (rf_disk_source_open(&source, file, err) < 0)
+        return -1;
+    const int configuration = rf_appliance_take_configuration(appliance, &source, err);
+    if (configuration)
+        return configuration < 0 ? rf_wrap(err, "cannot import %s", file) : 0;
     struct rf_disk_source *disk = rf_appliance_next_disk(appliance, err);
     return disk ? rf_disk_source_open(disk, file, err) : -1;
 }
@@ -182,6 +188,8 @@ static int find_disks(struct rf_appliance *appliance, const char *const *files, 
     autosource struct rf_disk_source first = {0};
     if (rf_disk_source_open(&first, files[0], err) < 0)
         return -1;
+    if (rf_appliance_refuse_container(&first, err) < 0)
+        return rf_wrap(err, "cannot import %s", files[0]);
     const int proxmox = files[1] ? 0 : rf_appliance_open_pve(appliance, &first, err);
     if (proxmox)
         return proxmox < 0 ? rf_wrap(err, "cannot import %s", files[0]) : 0;
@@ -191,6 +199,7 @@ static int find_disks(struct rf_appliance *appliance, const char *const *files, 
     for (; *files; files++)
         if (add_file(appliance, *files, err) < 0)
             return -1;
+    rf_appliance_note_missing_images(appliance);
     return 0;
 }
 

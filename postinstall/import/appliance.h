@@ -19,12 +19,18 @@ struct rf_appliance {
 };
 
 /* `files` is NULL-terminated: one OVA, OVF, vzdump backup or VM configuration of Proxmox VE, or disk images with the
- * boot disk first. Identifies each disk, and runs no tool but a decompressor. `appliance` starts as zeroes. */
+ * boot disk first, optionally with that configuration. Identifies each disk, and runs no tool but a decompressor.
+ * `appliance` starts as zeroes. */
 int rf_appliance_open(struct rf_appliance *appliance, const char *const *files, rf_error **err);
 
 /* Its parts. The first returns 1 if the file is from Proxmox VE, and 0 if not. */
 int rf_appliance_open_pve(struct rf_appliance *appliance, const struct rf_disk_source *file, rf_error **err);
+int rf_appliance_refuse_container(const struct rf_disk_source *file, rf_error **err);
 struct rf_disk_source *rf_appliance_next_disk(struct rf_appliance *appliance, rf_error **err);
+
+/* For a configuration among disk images: returns 1 if the file is one, and then takes its hardware; else 0 or -1. */
+int rf_appliance_take_configuration(struct rf_appliance *appliance, const struct rf_disk_source *file, rf_error **err);
+void rf_appliance_note_missing_images(struct rf_appliance *appliance);
 
 /* Verifies the manifest, and calls rf_disk_source_check for each disk with a path. The others have the OVF's size. */
 int rf_appliance_check(rf_runner *runner, struct rf_appliance *appliance, rf_error **err);

@@ -4,7 +4,11 @@
 #include "base/core/memory.h"
 #include "postinstall/import/appliance.h"
 
+#include <fcntl.h>
+#include <fnmatch.h>
 #include <string.h>
+
+#define CONTAINER_CONFIG "./etc/vzdump/pct.conf"
 
 enum { CONFIG_MAX = 1 << 20 };
 
@@ -79,21 +83,58 @@ static int open_configuration(struct rf_appliance *appliance, const char *file, 
         return -1;
     for (size_t i = 0; i < json_array_size(appliance->pve.disks); i++) {
         const char *drive = json_string_value(json_array_get(appliance->pve.disks, i));
-        if (add_disk(appliance, file, drive, rf_pve_disk_size(&appliance->pve, drive), 0, err) < 0)
+        const uint64_t size = rf_pve_disk_size(&appliance->pve, drive);
+        if (!size)
+            rf_pve_drop_property(&appliance->pve, drive, "size",
+                                 "unknown; replace the placeholder of 1 GiB with the disk's size");
+        if (add_disk(appliance, file, drive, size, 0, err) < 0)
             return -1;
     }
     return 0;
 }
 
-int rf_appliance_open_pve(struct rf_appliance *appliance, const struct rf_disk_source *file, rf_error **err)
+/* NULL if the file is no configuration. */
+static char *read_configuration(const struct rf_disk_source *file)
 {
     rf_autofree char *text = NULL;
     size_t size = 0;
+    const bool read = file->length <= CONFIG_MAX && rf_read_file(file->path, CONFIG_MAX, &text, &size, NULL) == 0;
+    return read && rf_pve_config_detect(text, size) ? RF_STEAL(text) : NULL;
+}
+
+int rf_appliance_open_pve(struct rf_appliance *appliance, const struct rf_disk_source *file, rf_error **err)
+{
     const int found = rf_vzdump_open(file->path, &appliance->backup, err);
     if (found)
         return found < 0 || open_backup(appliance, file->name, err) < 0 ? -1 : 1;
-    if (file->length > CONFIG_MAX || rf_read_file(file->path, CONFIG_MAX, &text, &size, NULL) < 0 ||
-        !rf_pve_config_detect(text, size))
+    rf_autofree char *text = read_configuration(file);
+    return !text ? 0 : open_configuration(appliance, file->name, text, err) < 0 ? -1 : 1;
+}
+
+int rf_appliance_take_configuration(struct rf_appliance *appliance, const struct rf_disk_source *file, rf_error **err)
+{
+    rf_autofree char *text = read_configuration(file);
+    if (text && appliance->pve.keys)
+        return rf_fail(err, RF_FAILED, "this is a second VM configuration; give the files of one VM");
+    return !text ? 0 : rf_pve_config_parse(text, &appliance->pve, &appliance->ovf, err) < 0 ? -1 : 1;
+}
+
+void rf_appliance_note_missing_images(struct rf_appliance *appliance)
+{
+    if (appliance->count < json_array_size(appliance->pve.disks))
+        rf_pve_drop(&appliance->pve, "disks", "the VM has more disks than images were given");
+}
+
+/* The archive begins with the container's configuration. A compressed one is known only by its name. */
+int rf_appliance_refuse_container(const struct rf_disk_source *file, rf_error **err)
+{
+    char member[sizeof(CONTAINER_CONFIG)] = "";
+    rf_autofd int fd = open(file->path, O_RDONLY | O_CLOEXEC);
+    const bool listed = read(fd, member, sizeof(member)) > 0 && memcmp(member, CONTAINER_CONFIG, sizeof(member)) == 0;
+    if (!listed && fnmatch("*/vzdump-lxc-*.tar*", file->path, 0) != 0)
         return 0;
-    return open_configuration(appliance, file->name, text, err) < 0 ? -1 : 1;
+    return rf_fail(
+        err, RF_FAILED,
+        "this is the backup of an LXC container, which has no kernel or boot loader; add a guest of the recipe "
+        "`debian` or `containers`, and copy the container's data from this tar archive into it");
 }

@@ -36,6 +36,9 @@ struct sectors {
 };
 
 #define UNLESS_BACKUP ", or if it is a vzdump backup, give it as the only file"
+#define BACKUP_SERVER_REFUSAL                                                                                          \
+    "this file of Proxmox Backup Server holds no disk data; 'proxmox-backup-client restore SNAPSHOT drive-scsi0.img "  \
+    "FILE' writes a raw image that can be imported"
 #define MAGIC(text) text, sizeof(text) - 1
 
 static const struct {
@@ -53,6 +56,8 @@ static const struct {
     {0, MAGIC("\xbe\xba\xfe\xca\0\0\0\0"), NULL, RF_SNAPSHOT_REFUSAL}, /* SEsparse */
     {0, MAGIC("# Disk DescriptorFile"), NULL, DESCRIPTOR_REFUSAL},
     {0, MAGIC("VMA\0"), NULL, "this is a vzdump backup, which must be the only file given"},
+    {0, MAGIC("\x2f\x7f\x41\xed\x91\xfd\x0f\xcd"), NULL, BACKUP_SERVER_REFUSAL}, /* .fidx */
+    {0, MAGIC("\x1c\x91\x4e\xa5\x19\xba\xb3\xcd"), NULL, BACKUP_SERVER_REFUSAL}, /* .didx */
     {0, MAGIC("\x1f\x8b\x08"), NULL, "the file is gzip-compressed; decompress it first" UNLESS_BACKUP},
     {0, MAGIC("\3757zXZ\0"), NULL, "the file is xz-compressed; decompress it first"},
     {0, MAGIC("\x28\xb5\x2f\xfd"), NULL, "the file is zstd-compressed; decompress it first" UNLESS_BACKUP},

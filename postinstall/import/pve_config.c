@@ -17,15 +17,16 @@ enum { CORES_MAX = 8192, MEBIBYTES_MAX = 1 << 26, DEFAULT_MEBIBYTES = 512, UNITS
 static const char *const buses[] = {"ide", "sata", "scsi", "virtio"};
 
 /* Read below, or without effect on the guest. */
-static const char *const accounted[] = {"agent",       "balloon", "bios",    "boot",      "bootdisk", "cores",
-                                        "description", "digest",  "hotplug", "localtime", "lock",     "memory",
-                                        "meta",        "name",    "numa",    "ostype",    "parent",   "scsihw",
-                                        "smbios1",     "sockets", "tablet",  "tags",      "vcpus",    "vmgenid"};
+static const char *const accounted[] = {
+    "agent",     "balloon", "bios",    "boot",   "bootdisk", "cores", "description", "digest", "hotplug",
+    "localtime", "lock",    "machine", "memory", "meta",     "name",  "numa",        "ostype", "parent",
+    "scsihw",    "smbios1", "sockets", "tablet", "tags",     "vcpus", "vmgenid"};
 
 static const struct {
     const char *prefix, *why;
 } reasons[] = {
-    {"efidisk", "UEFI variables, including boot entries and enrolled keys"},
+    {"efidisk",
+     "UEFI variables, including boot entries and own keys; with `tpm`, Microsoft's of 2011 and 2023 are enrolled"},
     {"tpmstate", "the TPM's state; turn off BitLocker first, or keep its recovery key; `tpm` also enables Secure Boot"},
     {"hostpci", "a PCI device of the host"},
     {"usb", "a USB device of the host"},
@@ -33,7 +34,6 @@ static const struct {
     {"unused", "a detached disk"},
     {"virtiofs", "a directory of the host"},
     {"ipconfig", "cloud-init's network settings; use DHCP"},
-    {"machine", "the machine type; the guest gets Q35, so its devices may get other names"},
     {"cpu", "CPU settings; the guest gets the node's CPU"},
     {"onboot", "every guest of the profile starts with its node"},
     {"", "has no equivalent"},
@@ -48,7 +48,7 @@ static size_t key_length(const char *line)
 /* Other files, such as YAML, have the same syntax. */
 static bool has_known_key(const char *text)
 {
-    static const char *const others[] = {"ide0", "sata0", "scsi0", "virtio0", "machine", "vga"};
+    static const char *const others[] = {"ide0", "sata0", "scsi0", "virtio0", "vga"};
     rf_autofree char *lines = rf_format("\n%s", text);
     for (size_t i = 0; i < RF_COUNT(accounted) + RF_COUNT(others); i++) {
         const char *key = i < RF_COUNT(accounted) ? accounted[i] : others[i - RF_COUNT(accounted)];
@@ -148,6 +148,12 @@ void rf_pve_drop(struct rf_pve_config *config, const char *key, const char *why)
     json_object_set_new(config->dropped, key, json_string(why));
 }
 
+void rf_pve_drop_property(struct rf_pve_config *config, const char *key, const char *name, const char *why)
+{
+    rf_autofree char *full = rf_format("%s.%s", key, name);
+    rf_pve_drop(config, full, why);
+}
+
 uint64_t rf_pve_disk_size(const struct rf_pve_config *config, const char *drive)
 {
     rf_autofree char *text = property(config, drive, "size", false);
@@ -159,9 +165,9 @@ uint64_t rf_pve_disk_size(const struct rf_pve_config *config, const char *drive)
 static void drop_properties(struct rf_pve_config *config, const char *key, const char *const *names, const char *why)
 {
     for (; *names; names++) {
-        rf_autofree char *value = property(config, key, *names, false), *full = rf_format("%s.%s", key, *names);
+        rf_autofree char *value = property(config, key, *names, false);
         if (value && strcmp(value, "0") != 0)
-            rf_pve_drop(config, full, why);
+            rf_pve_drop_property(config, key, *names, why);
     }
 }
 
@@ -179,6 +185,9 @@ static void take_drive(struct rf_pve_config *config, const char *drive, json_t *
     json_object_set(known, drive, json_true());
     if (!property_is(config, drive, "media", "cdrom") && volume && !is_cloud_init(volume)) {
         json_object_set(disks, drive, json_true());
+        if (strncmp(volume, "/dev/", strlen("/dev/")) == 0)
+            rf_pve_drop_property(config, drive, "file",
+                                 "a physical disk of the host; import a copy of it, or leave it out");
         drop_properties(config, drive, (const char *const[]){"serial", "wwn", "vendor", "product", "model", NULL},
                         "the disk's identity, on which a licence may depend");
         drop_properties(config, drive, (const char *const[]){"ro", "snapshot", NULL}, "the disk becomes writable");
@@ -208,9 +217,17 @@ static void list_disks(struct rf_pve_config *config, json_t *known)
 }
 
 /* Windows boots only with the driver that its boot disk had. */
-static const char *choose_drivers(struct rf_pve_config *config)
+static const char *choose_drivers(struct rf_pve_config *config, bool windows)
 {
     const char *boot = json_string_value(json_array_get(config->disks, 0)) ?: "";
+    if (!*boot)
+        rf_pve_drop(
+            config, "boot",
+            "the VM has no disk; it boots from a host device, a CD or the network, so the size below is a placeholder");
+    if (windows && strncmp(boot, "ide", strlen("ide")) == 0)
+        rf_pve_drop_property(config, boot, "bus",
+                             "IDE becomes SATA, from which Windows may not boot; before the backup, add a small SATA "
+                             "disk and boot once");
     if (strncmp(boot, "virtio", strlen("virtio")) == 0)
         return "virtio";
     if (strncmp(boot, "scsi", strlen("scsi")) != 0)
@@ -282,6 +299,18 @@ static void read_platform(struct rf_pve_config *config, struct rf_ovf *hardware)
     config->name = guest_name(value_of(config, "name"));
 }
 
+/* Without the key, the machine is an i440fx. Only net0 is in slot 18. */
+static void read_machine(struct rf_pve_config *config, bool windows)
+{
+    const bool q35 = strstr(value_of(config, "machine"), "q35");
+    if (windows && !q35)
+        rf_pve_drop(config, "machine", "i440fx becomes Q35, so Windows finds new devices and may ask for activation");
+    else if (!windows && json_object_get(config->keys, "net0"))
+        config->nic_name = q35 ? "enp6s18" : "ens18";
+    else if (!windows && config->mac)
+        rf_pve_drop(config, "machine", "the NIC's PCI slot; Linux will name it enp1s0, so configure that name first");
+}
+
 static void drop_unknown(struct rf_pve_config *config, json_t *known)
 {
     const char *key;
@@ -310,8 +339,9 @@ int rf_pve_config_parse(const char *text, struct rf_pve_config *config, struct r
         return -1;
     read_platform(config, hardware);
     list_disks(config, known);
-    config->drivers = choose_drivers(config);
+    config->drivers = choose_drivers(config, hardware->windows);
     take_first_nic(config, known);
+    read_machine(config, hardware->windows);
     drop_unknown(config, known);
     return 0;
 }

@@ -13,6 +13,7 @@ struct rf_pve_config {
     char *mac;       /* of the first NIC; or NULL */
     char *uuid;      /* in SMBIOS; or NULL */
     const char *drivers;
+    const char *nic_name; /* the setting that keeps the name of a Linux's first NIC; or NULL */
     bool local_clock;
 };
 
@@ -29,3 +30,6 @@ uint64_t rf_pve_disk_size(const struct rf_pve_config *config, const char *drive)
 
 /* Adds an entry to `dropped`. */
 void rf_pve_drop(struct rf_pve_config *config, const char *key, const char *why);
+
+/* rf_pve_drop for one property of a key, as "KEY.NAME". */
+void rf_pve_drop_property(struct rf_pve_config *config, const char *key, const char *name, const char *why);

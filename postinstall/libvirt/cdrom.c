@@ -100,12 +100,28 @@ int rf_cdrom_change(rf_libvirt *libvirt, const char *name, enum rf_cdrom drive, 
     return drive == RF_CDROM_ANSWERS ? 0 : change(domain, false, drive, iso, err);
 }
 
+static int remove_cds(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autofree char *answers = rf_node_answers_path(model, name), *scripts = rf_node_scripts_path(model, name);
+    if ((rf_exists(answers) || rf_exists(scripts)) &&
+        rf_cdrom_change(model->libvirt, name, RF_CDROM_ANSWERS, NULL, err) < 0)
+        return -1;
+    return rf_remove_file(answers, err) < 0 ? -1 : rf_remove_file(scripts, err);
+}
+
 int rf_answers_remove(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = rf_node_answers_path(guest->node, guest->asked->name);
-    if (rf_exists(path) && rf_cdrom_change(guest->node->libvirt, guest->asked->name, RF_CDROM_ANSWERS, NULL, err) < 0)
+    return remove_cds(guest->node, guest->asked->name, err);
+}
+
+static int remove_answer_file(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *answers = rf_node_answers_path(guest->node, name),
+                     *scripts = rf_node_scripts_path(guest->node, name);
+    if (rf_cdrom_change(guest->node->libvirt, name, RF_CDROM_ANSWERS, rf_exists(scripts) ? scripts : NULL, err) < 0)
         return -1;
-    return rf_remove_file(path, err);
+    return rf_remove_file(answers, err);
 }
 
 int rf_answers_pending(const struct rf_node_guest *guest, rf_error **err)
@@ -114,22 +130,23 @@ int rf_answers_pending(const struct rf_node_guest *guest, rf_error **err)
         return 0;
     const bool blank = rf_disks_blank(guest) && rf_guest_refuse_added_disks(guest, NULL) == 0 &&
                        rf_overlay_refuse(guest->node, guest->asked->name, NULL) == 0;
-    return blank ? 1 : rf_answers_remove(guest, err);
+    return blank ? 1 : remove_answer_file(guest, err);
 }
 
 void rf_answers_expire(const rf_node_model *model)
 {
-    rf_autofree char *pattern = rf_node_answers_path(model, "*");
+    rf_autofree char *answers = rf_node_answers_path(model, "*"), *scripts = rf_node_scripts_path(model, "*");
     RF_CLEANUP(globfree) glob_t found = {0};
-    glob(pattern, 0, NULL, &found);
+    glob(answers, 0, NULL, &found);
+    glob(scripts, GLOB_APPEND, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *file = strrchr(found.gl_pathv[i], '/') + 1;
         rf_autofree char *name = rf_format("%.*s", (int)strcspn(file, "."), file);
         const struct rf_node_guest *guest = rf_node_guest_named(model, name);
         if (guest)
             rf_answers_pending(guest, NULL);
-        else if (rf_cdrom_change(model->libvirt, name, RF_CDROM_ANSWERS, NULL, NULL) == 0)
-            rf_remove_file(found.gl_pathv[i], NULL);
+        else
+            remove_cds(model, name, NULL);
     }
 }
 

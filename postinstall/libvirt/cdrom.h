@@ -23,7 +23,8 @@ bool rf_cdroms_defined(const char *definition, const struct rf_node_guest *guest
 int rf_cdrom_change(rf_libvirt *libvirt, const char *name, enum rf_cdrom drive, const char *iso, rf_error **err);
 
 /* An answer file erases the disks, so its CD is in no definition: it is inserted at a start with blank disks only.
- * Returns 1 if the guest has such a CD and is blank. Otherwise ejects and deletes the CD, and returns 0. */
+ * Returns 1 if the guest has such a CD and is blank. Otherwise deletes the CD, leaves only its other files in the
+ * drive, and returns 0. */
 int rf_answers_pending(const struct rf_node_guest *guest, rf_error **err);
 
 /* Inserts it into the domain, which has just been created paused. */
@@ -32,7 +33,7 @@ int rf_answers_insert(const struct rf_node_guest *guest, rf_error **err);
 /* Fails if the running guest lacks its pending answer CD, as after a start with virsh or Cockpit. */
 int rf_answers_require_inserted(const struct rf_node_guest *guest, rf_error **err);
 
-/* Ejects and deletes it, if there is one. */
+/* Ejects and deletes it and those other files, if there are any. */
 int rf_answers_remove(const struct rf_node_guest *guest, rf_error **err);
 
 /* Lets the paused domain run, and presses a key when its UEFI firmware boots the CD. Returns as virDomainResume. */

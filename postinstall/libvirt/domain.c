@@ -182,13 +182,30 @@ static bool defined_as_wanted(virDomainPtr domain, const struct rf_node_guest *g
            rf_guest_zone_kept(guest) && rf_genid_current(domain, guest);
 }
 
+/* The stored definition with the defaults that it lacks; NULL if it has them all. */
+static char *with_defaults(virDomainPtr domain, const struct rf_node_guest *guest)
+{
+    rf_autofree char *text = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+    rf_autoxml xmlDoc *document = text ? rf_xml_parse("domain", text, NULL) : NULL;
+    return document && rf_domain_add_defaults(rf_xml_root(document), guest) ? rf_xml_text(document) : NULL;
+}
+
+static int amend(virDomainPtr domain, const char *definition, rf_error **err)
+{
+    rf_autodomain virDomainPtr defined = virDomainDefineXML(virDomainGetConnect(domain), definition);
+    return defined ? 0 : rf_libvirt_fail(err, "cannot update the definition of %s", virDomainGetName(domain));
+}
+
 static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;
     rf_autodomain virDomainPtr domain = NULL;
     if (find(arg, &domain, err) < 0)
         return RF_PROBE_ERROR;
-    return defined_as_wanted(domain, arg) && rf_overlay_prevented(domain) ? RF_PROBE_DONE : RF_PROBE_TODO;
+    if (!defined_as_wanted(domain, arg))
+        return RF_PROBE_TODO;
+    rf_autofree char *amended = with_defaults(domain, arg);
+    return amended ? RF_PROBE_TODO : RF_PROBE_DONE;
 }
 
 static void tell_restart(struct rf_step_env *env, const struct rf_node_guest *guest)
@@ -306,8 +323,8 @@ static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err
     if ((!replicated_here(guest) && rf_guest_require_here(guest, err) < 0) || find(guest, &domain, err) < 0)
         return -1;
     /* An upgrade alone must not remove devices that were added by hand. */
-    const bool mark_only = defined_as_wanted(domain, guest) && !rf_overlay_prevented(domain);
-    if ((mark_only ? rf_overlay_prevent(domain, err) : define(env, guest, err)) < 0)
+    rf_autofree char *amended = defined_as_wanted(domain, guest) ? with_defaults(domain, guest) : NULL;
+    if ((amended ? amend(domain, amended, err) : define(env, guest, err)) < 0)
         return -1;
     return rf_disk_count_record(guest, err);
 }

@@ -193,6 +193,51 @@ static unsigned queues_of(const struct rf_node_guest *guest)
     return guest->cores < QUEUES_MAX ? guest->cores : QUEUES_MAX;
 }
 
+static void add_pci_address(xmlNode *device, unsigned bus, unsigned slot, unsigned function)
+{
+    rf_autofree char *on = rf_format("%u", bus), *at = rf_format("%u", slot), *part = rf_format("%u", function);
+    rf_xml_add(device, "address", "type", "pci", "bus", on, "slot", at, "function", part, NULL);
+}
+
+static xmlNode *add_pci_controller(xmlNode *devices, unsigned index, const char *model)
+{
+    rf_autofree char *number = rf_format("%u", index);
+    return rf_xml_add(devices, "controller", "type", "pci", "index", number, "model", model, NULL);
+}
+
+/* Each of these adds the bus for a NIC, and returns its number. Slots on a conventional PCI bus are numbered as on
+ * i440fx, whereas every PCIe device is in slot 0. */
+static unsigned add_numbered_slots(xmlNode *devices)
+{
+    add_pci_controller(devices, 1, "pcie-root-port");
+    add_pci_address(add_pci_controller(devices, 2, "pcie-to-pci-bridge"), 1, 0, 0);
+    return 2;
+}
+
+/* The buses of Proxmox VE's Q35, so that every version of udev derives the name that it did there. */
+static unsigned add_proxmox_buses(xmlNode *devices)
+{
+    enum { ROOT_PORTS = 4, SLOT = 2 };
+    for (unsigned i = 0; i <= ROOT_PORTS; i++)
+        add_pci_address(add_pci_controller(devices, i + 1, i < ROOT_PORTS ? "pcie-root-port" : "dmi-to-pci-bridge"), 0,
+                        SLOT, i);
+    add_pci_address(add_pci_controller(devices, ROOT_PORTS + 2, "pci-bridge"), ROOT_PORTS + 1, 1, 0);
+    return ROOT_PORTS + 2;
+}
+
+/* Linux names a NIC after its place on the PCI bus. */
+static void place_nic(xmlNode *interface, const char *name)
+{
+    static const struct {
+        const char *name;
+        unsigned (*add_bus)(xmlNode *devices); /* NULL: the root bus */
+        unsigned slot;
+    } places[] = {{"ens18", add_numbered_slots, 18}, {"enp6s18", add_proxmox_buses, 18}, {"enp0s3", NULL, 3}};
+    for (size_t i = 0; name && i < RF_COUNT(places); i++)
+        if (strcmp(name, places[i].name) == 0)
+            add_pci_address(interface, places[i].add_bus ? places[i].add_bus(interface->parent) : 0, places[i].slot, 0);
+}
+
 static void add_card(xmlNode *interface, const struct rf_node_guest *guest)
 {
     const bool plain = guest->recipe->plain;
@@ -209,6 +254,8 @@ static void add_interface(xmlNode *devices, const struct rf_node_guest *guest)
     rf_xml_add(interface, "source", "network", RF_NETWORK_NAME, NULL);
     rf_xml_add(interface, "target", "dev", guest->port, NULL); /* what the packet filter knows it by */
     add_card(interface, guest);
+    if (!guest->bridge)
+        place_nic(interface, guest->recipe->nic_name);
 }
 
 /* In the customer's own network. libvirt makes the port one of a single VLAN, untagged towards the guest (since 11.0 for Linux' own
@@ -226,6 +273,7 @@ static void add_lan(xmlNode *devices, const struct rf_node_guest *guest)
     rf_xml_add(interface, "target", "dev", guest->lan_port, NULL);
     add_card(interface, guest);
     rf_xml_add(interface, "port", "isolated", "yes", NULL);
+    place_nic(interface, guest->recipe->nic_name);
 }
 
 static void add_console(xmlNode *devices, const struct rf_node_guest *guest)
@@ -302,6 +350,12 @@ static void add_smbios_uuid(xmlNode *root, const char *uuid)
     xmlSetNs(rf_xml_add(line, "arg", "value", value, NULL), qemu);
 }
 
+bool rf_domain_add_defaults(xmlNode *domain, const struct rf_node_guest *guest)
+{
+    const bool marked = rf_overlay_prevent_in(domain);
+    return rf_tuning_add_defaults(domain, guest->node->profile) || marked;
+}
+
 /* What the digest covers is the document without a digest: without weights and limits too, which a running guest gets. */
 static xmlDoc *build(const struct rf_node_guest *guest, bool with_seed, const char *digest)
 {
@@ -327,7 +381,7 @@ static xmlDoc *build(const struct rf_node_guest *guest, bool with_seed, const ch
     if (guest->recipe->smbios_uuid)
         add_smbios_uuid(root, guest->recipe->smbios_uuid);
     if (digest)
-        rf_overlay_prevent_in(root);
+        rf_domain_add_defaults(root, guest);
     return document;
 }
 

@@ -29,3 +29,7 @@ void rf_domain_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_
 
 /* Whether an I/O error pauses the guest: during a live restore, and where its node can be fenced for a while. */
 bool rf_domain_pauses_on_error(const struct rf_node_guest *guest);
+
+/* Adds to a <domain> what the digest leaves out, because an existing definition can get it in place, without a snapshot
+ * or a restart. Returns whether that changed it. Pure. */
+bool rf_domain_add_defaults(xmlNode *domain, const struct rf_node_guest *guest);

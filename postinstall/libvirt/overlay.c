@@ -32,31 +32,6 @@ bool rf_overlay_prevent_in(xmlNode *domain)
     return true;
 }
 
-static xmlDoc *definition_of(virDomainPtr domain, rf_error **err)
-{
-    rf_autofree char *text = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
-    if (!text)
-        rf_libvirt_fail(err, "cannot read the definition of %s", virDomainGetName(domain));
-    return text ? rf_xml_parse("domain", text, err) : NULL;
-}
-
-bool rf_overlay_prevented(virDomainPtr domain)
-{
-    rf_autoxml xmlDoc *document = definition_of(domain, NULL);
-    return document && !rf_overlay_prevent_in(rf_xml_root(document));
-}
-
-int rf_overlay_prevent(virDomainPtr domain, rf_error **err)
-{
-    rf_autoxml xmlDoc *document = definition_of(domain, err);
-    if (!document)
-        return -1;
-    rf_overlay_prevent_in(rf_xml_root(document));
-    rf_autofree char *text = rf_xml_text(document);
-    rf_autodomain virDomainPtr defined = virDomainDefineXML(virDomainGetConnect(domain), text);
-    return defined ? 0 : rf_libvirt_fail(err, "cannot select internal snapshots for %s", virDomainGetName(domain));
-}
-
 static int refuse_snapshot(virDomainPtr domain, const char *name, rf_error **err)
 {
     rf_autofree char *snapshot = NULL;

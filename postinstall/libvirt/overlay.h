@@ -9,10 +9,6 @@
 /* Marks the first disk of a domain's XML so that Cockpit takes internal snapshots. Returns whether that changed it. */
 bool rf_overlay_prevent_in(xmlNode *domain);
 
-/* Whether the stored definition has that mark, and adding it. Everything else in the definition stays as it is. */
-bool rf_overlay_prevented(virDomainPtr domain);
-int rf_overlay_prevent(virDomainPtr domain, rf_error **err);
-
 /* Fails, with the remedy, if guest `name` has such a snapshot, uses another file in place of an image, or was
  * renamed in libvirt. */
 int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **err);

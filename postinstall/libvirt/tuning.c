@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* libvirt's scheduler parameters, block I/O weight and block I/O limits. */
+/* libvirt's scheduler parameters, block I/O weight and limits, and the I/O and timer defaults. */
 #include "postinstall/libvirt/tuning.h"
 
 #include "base/core/memory.h"
@@ -151,4 +151,95 @@ char *rf_tuning_apply(virDomainPtr domain, const struct rf_node_guest *guest, co
     if (why)
         rf_fail(err, RF_FAILED, "%s", why);
     return in_force;
+}
+
+static bool has(const xmlNode *node, const char *attribute, const char *value)
+{
+    rf_autofree char *found = rf_xml_attribute(node, attribute);
+    return found && strcmp(found, value) == 0;
+}
+
+/* These keep what an administrator has set, and return whether they added something. */
+static bool ensure_attribute(xmlNode *node, const char *name, const char *value)
+{
+    return !xmlHasProp(node, BAD_CAST name) && xmlNewProp(node, BAD_CAST name, BAD_CAST value);
+}
+
+static bool ensure_timer(xmlNode *clock, const char *name, const char *attribute, const char *value)
+{
+    for (xmlNode *timer = xmlFirstElementChild(clock); timer; timer = xmlNextElementSibling(timer))
+        if (has(timer, "name", name))
+            return false;
+    return rf_xml_add(clock, "timer", "name", name, attribute, value, NULL);
+}
+
+static xmlNode *driver_of(xmlNode *device)
+{
+    return rf_xml_child(device, "driver") ?: rf_xml_add(device, "driver", NULL);
+}
+
+/* The kernel's SMB client is unreliable with io_uring, and a disk keeps its mode when it moves to another pool. */
+static bool may_use_io_uring(const rf_profile *profile)
+{
+    for (size_t i = 0; i < profile->storage.pools_count; i++)
+        if (profile->storage.pools[i].kind == RF_POOL_SMB)
+            return false;
+    return true;
+}
+
+static bool set_io_mode(xmlNode *driver, const rf_profile *profile)
+{
+    if (may_use_io_uring(profile))
+        return ensure_attribute(driver, "io", "io_uring");
+    return has(driver, "io", "io_uring") && xmlUnsetProp(driver, BAD_CAST "io") == 0;
+}
+
+/* One thread takes the virtio disks out of QEMU's main loop. SATA disks cannot have one. */
+static bool add_io_defaults(xmlNode *domain, const rf_profile *profile)
+{
+    const bool own_threads = rf_xml_child(domain, "iothreadids");
+    bool changed = false, threaded = false;
+    for (xmlNode *device = xmlFirstElementChild(rf_xml_child(domain, "devices")); device;
+         device = xmlNextElementSibling(device)) {
+        const bool disk = has(device, "device", "disk") && has(rf_xml_child(device, "driver"), "type", "qcow2");
+        const bool virtio =
+            disk ? has(rf_xml_child(device, "target"), "bus", "virtio") : has(device, "model", "virtio-scsi");
+        changed |= disk && set_io_mode(driver_of(device), profile);
+        threaded |= virtio && !own_threads && ensure_attribute(driver_of(device), "iothread", "1");
+    }
+    if (threaded && !rf_xml_child(domain, "iothreads"))
+        rf_xml_add_text(domain, "iothreads", "1");
+    return changed || threaded;
+}
+
+/* Windows counts the RTC's ticks for its clock, and an emulated HPET only costs time beside the Hyper-V timers. */
+static bool add_windows_defaults(xmlNode *domain)
+{
+    xmlNode *hyperv = rf_xml_child(rf_xml_child(domain, "features"), "hyperv"), *clock = rf_xml_child(domain, "clock");
+    if (!rf_xml_child(hyperv, "vpindex") || !clock)
+        return false;
+    bool changed = !rf_xml_child(hyperv, "ipi") && rf_xml_add(hyperv, "ipi", "state", "on", NULL);
+    changed |= ensure_timer(clock, "rtc", "tickpolicy", "catchup");
+    changed |= ensure_timer(clock, "pit", "tickpolicy", "discard");
+    changed |= ensure_timer(clock, "hpet", "present", "no");
+    return changed;
+}
+
+/* An idle desktop system would suspend itself, and stop serving. */
+static bool forbid_sleep(xmlNode *domain)
+{
+    if (rf_xml_child(domain, "pm"))
+        return false;
+    xmlNode *pm = rf_xml_add(domain, "pm", NULL);
+    rf_xml_add(pm, "suspend-to-mem", "enabled", "no", NULL);
+    rf_xml_add(pm, "suspend-to-disk", "enabled", "no", NULL);
+    return true;
+}
+
+bool rf_tuning_add_defaults(xmlNode *domain, const rf_profile *profile)
+{
+    bool changed = add_io_defaults(domain, profile);
+    changed |= add_windows_defaults(domain);
+    changed |= forbid_sleep(domain);
+    return changed;
 }

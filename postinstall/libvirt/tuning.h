@@ -26,3 +26,7 @@ void rf_tuning_add_disk(xmlNode *disk, const struct rf_node_guest *guest);
  * rf_tuning_text has it, the caller frees it; *err is set where libvirt did not take all of it: the definition has it all the same. */
 char *rf_tuning_apply(virDomainPtr domain, const struct rf_node_guest *guest, const char *former, bool sure,
                       rf_error **err);
+
+/* Adds an I/O thread, io_uring, the timers for Windows and the ban on sleep states to a <domain> that lacks them.
+ * Returns whether that changed it. Pure. */
+bool rf_tuning_add_defaults(xmlNode *domain, const rf_profile *profile);

@@ -7,8 +7,15 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 
 #define VARIABLES "/var/lib/libvirt/qemu/nvram/" /* where libvirt has them, too */
+
+#define CERTIFICATES "/usr/lib/python3/dist-packages/virt/firmware/certs/" /* of virt-fw-vars */
+#define MICROSOFT "77fa9abd-0359-4d32-bd60-28f4e78f784b"                   /* the owner's GUID */
+#define KEK_2023 "KEK 2K CA 2023"                                          /* in that certificate's subject */
+
+enum { VARIABLES_MAX = 256 << 20 }; /* with their snapshots */
 
 /* Debian's package ovmf. With a TPM: Secure Boot by Microsoft's keys. */
 static const struct {
@@ -59,24 +66,76 @@ static int create_from(rf_runner *runner, const struct rf_node_guest *guest, con
     return 0;
 }
 
+/* Debian's template has only the certificates of 2011, which expired in 2026. Present ones are not added twice. */
+static void add_certificates(struct rf_argv *argv)
+{
+    rf_argv_list(argv, RF_ARGV("--add-kek", MICROSOFT, CERTIFICATES "MicrosoftCorporationKEK2KCA2023.pem", "--add-db",
+                               MICROSOFT, CERTIFICATES "WindowsUEFICA2023.pem", "--add-db", MICROSOFT,
+                               CERTIFICATES "MicrosoftUEFICA2023.pem"));
+}
+
+/* `loaders` ends with NULL. */
+static int create(rf_runner *runner, const struct rf_node_guest *guest, const char *const *loaders, rf_error **err)
+{
+    const char *template = files[guest->recipe->tpm].variables;
+    if (!lacks_variables(guest))
+        return 0;
+    if (!guest->recipe->tpm && !*loaders)
+        return create_from(runner, guest, template, err);
+    rf_autotemporary char *variables = path_of(guest, ".", ".fd.new");
+    rf_autoargv struct rf_argv argv = {0};
+    rf_argv_list(&argv, RF_ARGV("virt-fw-vars", "--input", template, "--output", variables));
+    if (guest->recipe->tpm)
+        add_certificates(&argv);
+    for (; *loaders; loaders++)
+        rf_argv_list(&argv, RF_ARGV("--append-boot-filepath", *loaders));
+    return rf_argv_run(runner, &argv, RF_COMMAND_SECONDS, err) < 0 ? -1 : create_from(runner, guest, variables, err);
+}
+
 int rf_uefi_make(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
 {
-    return lacks_variables(guest) ? create_from(runner, guest, files[guest->recipe->tpm].variables, err) : 0;
+    return create(runner, guest, (const char *const[]){NULL}, err);
 }
 
 /* These systems may install no \EFI\BOOT. The firmware looks for a bare path on every disk, and skips a missing one. */
 int rf_uefi_make_for_import(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
 {
-    static const char *const loaders[] = {"\\EFI\\debian\\shimx64.efi",     "\\EFI\\debian\\grubx64.efi",
-                                          "\\EFI\\ubuntu\\shimx64.efi",     "\\EFI\\ubuntu\\grubx64.efi",
-                                          "\\EFI\\univention\\shimx64.efi", "\\EFI\\GRUB\\grubx64.efi"};
-    rf_autotemporary char *variables = path_of(guest, ".", ".fd.new");
+    return create(runner, guest,
+                  RF_ARGV("\\EFI\\debian\\shimx64.efi", "\\EFI\\debian\\grubx64.efi", "\\EFI\\ubuntu\\shimx64.efi",
+                          "\\EFI\\ubuntu\\grubx64.efi", "\\EFI\\univention\\shimx64.efi", "\\EFI\\GRUB\\grubx64.efi"),
+                  err);
+}
+
+static char *present_path(const struct rf_node_guest *guest)
+{
+    return path_of(guest, "", rf_uefi_raw(guest) ? ".fd" : ".qcow2");
+}
+
+/* Windows can add the other two itself, but a KEK needs the signature of Debian's platform key. */
+bool rf_uefi_keys_outdated(const struct rf_node_guest *guest)
+{
+    if (!guest->recipe->uefi || !guest->recipe->tpm)
+        return false;
+    rf_autofree char *path = present_path(guest), *data = NULL;
+    size_t size = 0;
+    return rf_read_file(path, VARIABLES_MAX, &data, &size, NULL) == 0 &&
+           !memmem(data, size, KEK_2023, strlen(KEK_2023));
+}
+
+/* Writing into a copy of the file keeps its snapshots. */
+int rf_uefi_enroll_keys(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *format = rf_uefi_raw(guest) ? "raw" : "qcow2";
+    rf_autofree char *path = present_path(guest);
+    rf_autotemporary char *plain = path_of(guest, ".", ".fd.new"), *copy = path_of(guest, ".", ".qcow2.new");
     rf_autoargv struct rf_argv argv = {0};
-    if (!lacks_variables(guest))
-        return 0;
-    rf_argv_list(&argv, RF_ARGV("virt-fw-vars", "--input", files[guest->recipe->tpm].variables, "--output", variables));
-    for (size_t i = 0; i < RF_COUNT(loaders); i++)
-        rf_argv_list(&argv, RF_ARGV("--append-boot-filepath", loaders[i]));
-    rf_argv_add(&argv, NULL);
-    return rf_run_argv(runner, argv.words, err) < 0 ? -1 : create_from(runner, guest, variables, err);
+    rf_argv_list(&argv, RF_ARGV("virt-fw-vars", "--inplace", plain));
+    add_certificates(&argv);
+    if (rf_copy_file(path, copy, 0600, NULL, NULL, err) < 0 ||
+        rf_run_argv(runner, RF_ARGV("qemu-img", "convert", "-f", format, "-O", "raw", copy, plain), err) < 0 ||
+        rf_argv_run(runner, &argv, RF_COMMAND_SECONDS, err) < 0 ||
+        rf_run_argv(runner, RF_ARGV("qemu-img", "convert", "-n", "-f", "raw", "-O", format, plain, copy), err) < 0 ||
+        rf_disk_flush(copy, err) < 0)
+        return rf_wrap(err, "cannot change the UEFI variables of %s", guest->asked->name);
+    return rename(copy, path) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot replace %s", path) : 0;
 }

@@ -155,6 +155,11 @@ char *rf_node_drivers_path(const rf_node_model *model, const char *name)
     return rf_node_path(model, "%s/.%s.drivers.iso", RF_POOL_DIR, name);
 }
 
+char *rf_node_scripts_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, "%s/%s.scripts.iso", SEEDS_DIR, name);
+}
+
 char *rf_node_answers_path(const rf_node_model *model, const char *name)
 {
     return rf_node_path(model, "%s/%s.answers.iso", SEEDS_DIR, name);

@@ -162,6 +162,7 @@ char *rf_node_artefacts_path(const rf_node_model *model, const char *name);
 char *rf_node_installer_path(const rf_node_model *model, const char *name); /* the seed of a `fetch.installer` guest */
 char *rf_node_drivers_path(const rf_node_model *model, const char *name);   /* a second ISO */
 char *rf_node_answers_path(const rf_node_model *model, const char *name);   /* the answer CD, in memory */
+char *rf_node_scripts_path(const rf_node_model *model, const char *name);   /* the same without its answer file */
 char *rf_guest_console_path(const struct rf_node_guest *guest);
 
 /* The image that the node fetches for it, as its settings say: URL, checksum, "qcow2" or "raw"; borrowed. NULL where its image comes with

@@ -8,6 +8,7 @@
 #include "postinstall/guest/enrol.h"
 #include "postinstall/guest/iso.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/operations/answer_review.h"
 #include "postinstall/secrets/ca.h"
 
 #include <dirent.h>
@@ -69,7 +70,7 @@ static const struct {
 } placeholders[] = {{"{{name}}", value_name},
                     {"{{domain}}", value_domain},
                     {"{{ca}}", value_ca},
-                    {"{{password}}", value_password},
+                    {RF_ANSWER_PASSWORD, value_password},
                     {"{{join_data}}", value_join_data}};
 
 /* A mistyped one would become a known password. Scripts and GUIDs have braces too, so any other word needs all four. */
@@ -126,10 +127,13 @@ static char *fill_in(const struct rf_node_guest *guest, const char *path, char *
         if (!strstr(text, placeholders[i].text))
             continue;
         rf_autosecret char *value = placeholders[i].value(guest, err), *former = text;
-        text = value ? rf_replace(former, placeholders[i].text, value) : NULL;
+        const bool password = placeholders[i].value == value_password;
+        text = !value     ? NULL
+               : password ? rf_answer_insert_password(former, value)
+                          : rf_replace(former, placeholders[i].text, value);
         if (!text)
             return NULL;
-        if (placeholders[i].value == value_password)
+        if (password)
             *ret_password = rf_strdup(value);
     }
     return RF_STEAL(text);
@@ -165,6 +169,9 @@ static int check_answers(const struct rf_node_guest *guest, const char *path, rf
     rf_autosecret char *text = read_answers(path, err);
     if (!text)
         return -1;
+    rf_autojson json_t *warnings = rf_answer_warnings(text, guest);
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        fprintf(stderr, "warning: %s: %s\n", path, json_string_value(json_array_get(warnings, i)));
     return (strstr(text, "{{domain}}") || strstr(text, "{{join_data}}")) && !has_domain(guest, err) ? -1 : 0;
 }
 
@@ -213,6 +220,19 @@ int rf_answer_cd_check(const struct rf_node_guest *guest, const char *source, rf
     return (is_directory(source) ? check_directory : check_answers)(guest, source, err);
 }
 
+/* Setup runs scripts long after the answer file has had to go. */
+static int write_scripts(const struct rf_node_guest *guest, const struct rf_iso_file *files, size_t count,
+                         rf_error **err)
+{
+    rf_autofree char *cd = rf_node_scripts_path(guest->node, guest->asked->name);
+    rf_autofree struct rf_iso_file *others = NULL;
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!files[i].text)
+            *(struct rf_iso_file *)rf_array_add(&others, &kept, sizeof(*others)) = files[i];
+    return kept ? rf_iso_write(cd, LABEL, others, kept, err) : 0;
+}
+
 /* `source` is absolute, because libisofs resolves other paths from the root directory. */
 static int write_directory(const struct rf_node_guest *guest, const char *source, const char *cd, char **ret_password,
                            rf_error **err)
@@ -236,7 +256,7 @@ static int write_directory(const struct rf_node_guest *guest, const char *source
         *(struct rf_iso_file *)rf_array_add(&files, &count, sizeof(*files)) =
             (struct rf_iso_file){.name = strrchr(path, '/') + 1, .text = filled ? answers : NULL, .path = path};
     }
-    return rf_iso_write(cd, LABEL, files, count, err);
+    return write_scripts(guest, files, count, err) < 0 ? -1 : rf_iso_write(cd, LABEL, files, count, err);
 }
 
 int rf_answer_cd_write(const struct rf_node_guest *guest, const char *source, char **ret_password, rf_error **err)

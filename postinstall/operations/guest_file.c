@@ -405,7 +405,8 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
     rf_autofree char *half = rf_node_new_image_path(model, name, 0);
     rf_autofree char *installer = rf_node_installer_path(model, name);
     rf_autofree char *drivers = rf_node_drivers_path(model, name), *answers = rf_node_answers_path(model, name);
-    const char *const paths[] = {seed, drive, wanted, half_drive, half, installer, drivers, answers};
+    rf_autofree char *scripts = rf_node_scripts_path(model, name);
+    const char *const paths[] = {seed, drive, wanted, half_drive, half, installer, drivers, answers, scripts};
     for (size_t i = 0; i < RF_COUNT(paths); i++)
         if (rf_image_remove(paths[i], err) < 0)
             return -1;

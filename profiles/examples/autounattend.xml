@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="utf-8"?>
 <!-- Windows Server with remote desktop, as a domain member on UEFI. It ERASES disk 0, and has never run on Windows.
-     Set the edition, the language of your ISO, and the group. See docs/how-to/windows.md. -->
+     Set the edition, the language of your ISO, the time zone of the node, and the group.
+     See docs/how-to/windows.md. -->
 <unattend xmlns="urn:schemas-microsoft-com:unattend" xmlns:wcm="http://schemas.microsoft.com/WMIConfig/2002/State">
   <settings pass="windowsPE">
     <component name="Microsoft-Windows-International-Core-WinPE" processorArchitecture="amd64"
@@ -47,6 +48,7 @@
     <component name="Microsoft-Windows-Shell-Setup" processorArchitecture="amd64"
                publicKeyToken="31bf3856ad364e35" language="neutral" versionScope="nonSxS">
       <ComputerName>{{name}}</ComputerName>
+      <TimeZone>W. Europe Standard Time</TimeZone>
     </component>
     <component name="Microsoft-Windows-UnattendedJoin" processorArchitecture="amd64"
                publicKeyToken="31bf3856ad364e35" language="neutral" versionScope="nonSxS">

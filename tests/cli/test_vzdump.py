@@ -95,7 +95,7 @@ scsi5: local:c
     assert (drives(found), found["disks"][0]["size"]) == (["virtio1", "scsi0"], 32 << 30)
     assert found["mac"] == "BC:24:11:00:00:01" and "secret" not in str(found)
     assert set(found["dropped"]) == {"cipassword", "hostpci0", "ide0", "net1", "net1.link_down", "net1.tag", "net2",
-                                     "scsi0.serial"}
+                                     "scsi0.serial", "machine"}
 
 
 def test_a_disk_on_an_emulated_scsi_controller_gets_no_virtio(tmp_path):
@@ -107,3 +107,30 @@ def test_a_data_disk_may_have_cloudinit_in_its_name(tmp_path):
     found = described(tmp_path / "1.conf",
                       b"memory: 512\nname: null\nscsi0: l:a,size=1G\nscsi1: l:vm-1-cloudinit-data,size=2G\n")
     assert len(found["disks"]) == 2 and "name" not in found
+
+
+LINUX = "ostype: l26\nnet0: virtio=52:54:00:12:34:56,bridge=vmbr0\nscsi0: local:d0,size=1M\n"
+
+
+@pytest.mark.parametrize(("configuration", "text"), [
+    (LINUX, "nic_name: ens18"), (LINUX + "machine: q35\n", "nic_name: enp6s18"),
+    ("ostype: win10\nide0: local:d0,size=1M\n", "add a small SATA disk"),
+    (LINUX + "scsi1: /dev/disk/by-id/ata-A\n", "a physical disk"),
+    ("ostype: l26\nide2: none,media=cdrom\n", "no disk")])
+def test_what_would_keep_a_vm_from_working_is_named(tmp_path, configuration, text):
+    (tmp_path / "100.conf").write_text(f"memory: 512\n{configuration}")
+    assert text in run("guest", "inspect", tmp_path / "100.conf").stdout
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_configuration_is_read_beside_its_images(tmp_path, order):
+    (tmp_path / "100.conf").write_text(f"memory: 512\nbios: ovmf\n{LINUX}")
+    (tmp_path / "disk.raw").write_bytes(bytes(510) + b"\x55\xaa" + bytes((1 << 20) - 512))
+    (entry,) = yaml.safe_load(run("guest", "inspect", *[tmp_path / "100.conf", tmp_path / "disk.raw"][::order]).stdout)
+    assert entry["settings"]["firmware"] == "uefi" and "data_disks" not in entry
+
+
+def test_containers_and_backup_server_files_get_a_way_forward(tmp_path):
+    assert_refused(tmp_path / "vzdump-lxc-101.tar.zst", compressed("zstd", bytes(10240)), "LXC container")
+    assert_refused(tmp_path / "drive.img.fidx", bytes.fromhex("2f7f41ed91fd0fcd") + bytes(4088),
+                   "proxmox-backup-client restore")

@@ -219,6 +219,36 @@ def test_backups_cover_every_disk_or_fail(node):
     refused(node, "is not recreated", "apply", "--node")
 
 
+@pytest.mark.core
+def test_new_guests_trust_the_certificates_of_2023_and_older_ones_on_request(node):
+    variables = "/var/lib/libvirt/qemu/nvram/box_VARS.qcow2"
+
+    def certificates():
+        node.run("qemu-img", "convert", "-U", variables, "/run/variables.fd")
+        listing = node.run("virt-fw-vars", "--input", "/run/variables.fd", "--print", "--verbose").stdout
+        return {(block.split()[0], name) for block in listing.split("\nname=")
+                for name in re.findall(r"subject CN=(.* 2023)", block)}
+
+    wanted = {("KEK", "Microsoft Corporation KEK 2K CA 2023"), ("db", "Windows UEFI CA 2023"),
+              ("db", "Microsoft UEFI CA 2023")}
+    configure(node, disks="", drivers="virtio, firmware: uefi, tpm: true")
+    richtfest(node, "guest", "import", "box", "/root/boot")
+    richtfest(node, "apply", "--node")
+    assert certificates() == wanted and "guest/box/secure-boot" not in node.json("alerts", "list")
+    node.virsh("destroy", "box")
+    node.run("qemu-img", "convert", "-n", "/usr/share/OVMF/OVMF_VARS_4M.ms.fd", variables)  # as earlier releases
+    node.run("qemu-img", "snapshot", "-c", "earlier", variables)
+    richtfest(node, "apply", "--node")
+    assert certificates() == set() and "enroll-keys box" in node.json("alerts", "list")["guest/box/secure-boot"]
+    assert node.finish("guest", "enroll-keys", "box", "--yes")[0] == 2
+    node.virsh("destroy", "box")
+    assert "BitLocker" in node.finish("guest", "enroll-keys", "box")[1] and certificates() == set()
+    richtfest(node, "guest", "enroll-keys", "box", "--yes")
+    assert "earlier" in node.run("qemu-img", "snapshot", "-l", variables).stdout
+    node.virsh("start", "box")
+    assert certificates() == wanted and "guest/box/secure-boot" not in node.json("alerts", "list")
+
+
 @pytest.mark.long
 def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
     def firmware():

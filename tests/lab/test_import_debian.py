@@ -4,6 +4,7 @@ order."""
 
 import os
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -11,7 +12,7 @@ import pytest
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs import debian_vm, vma
-from richtfest_lab.nodes.container_node import POOL, running_node
+from richtfest_lab.nodes.container_node import POOL, STATE, running_node
 from richtfest_lab.suite import KEPT, LOGS
 
 pytestmark = pytest.mark.long
@@ -23,7 +24,8 @@ mkdir /mnt/lvm /mnt/ntfs; mount /dev/vg/lv /mnt/lvm; mount ${disk}3 /mnt/ntfs
 echo LVM >/mnt/lvm/logical; echo NTFS >/mnt/ntfs/Übersicht.txt
 umount /mnt/ntfs; ntfsfix ${disk}3  # marks it dirty, as a running Windows does
 """
-PROXMOX = "name: imported\nagent: 1\nbios: ovmf\ncores: 1\nmemory: 1024\nostype: l26\nscsihw: virtio-scsi-single\n"
+PROXMOX = ("name: imported\nagent: 1\nbios: ovmf\ncores: 1\nmemory: 1024\nostype: l26\nscsihw: virtio-scsi-single\n"
+           "net0: virtio=BC:24:11:00:00:01,bridge=vmbr0,firewall=1\n")
 DEAF = "<domain type='qemu'><name>{}</name><memory unit='MiB'>32</memory><os><type>hvm</type></os></domain>"
 
 
@@ -35,6 +37,7 @@ def node(program):
 def test_it_boots_with_its_data_disk_and_network(node):
     shutil.copy(debian_vm.exported(KEPT), node.path("/root/vm.ova"))
     entry = node.run("richtfest", "guest", "inspect", "/root/vm.ova").stdout
+    entry = entry.replace("    settings:\n", "    settings:\n      nic_name: ens18\n")  # an OVA does not say
     node.apply(f"backup: {{repository: /srv/backup}}\nguests:\n{entry}")
     node.run("richtfest", "guest", "import", "imported", "/root/vm.ova")
     assert node.finish("apply", "--node")[0] == 0
@@ -59,6 +62,9 @@ def test_it_boots_from_a_proxmox_backup_on_virtio_scsi(node):
     assert node.finish("apply", "--node")[0] == 0 and node.json("status")["guests"]["guests"][0]["healthy"]
     assert "virtio_scsi" in node.in_guest("imported", "cat", "/sys/class/scsi_host/host0/proc_name",
                                           "/proc/modules").stdout
+    address = node.json("guest", "list")[0]["address"]
+    assert address in node.in_guest("imported", "ip", "address", "show", "ens18").stdout
+    assert "SSH-2.0" in node.run("ssh-keyscan", "-T", "120", address).stdout
     assert node.in_guest("imported", "cat", "/srv/orders.txt").stdout == "customer data\n"
 
 
@@ -70,6 +76,18 @@ def test_files_are_restored_from_lvm_and_ntfs(node):
     for path, text in (("/logical", "LVM"), ("/übersicht.TXT", "NTFS")):
         assert node.finish("backup", "files", "imported", path, "--disk", "2", "--output", f"/root/{text}")[0] == 0
         assert node.path(f"/root/{text}").read_text() == f"{text}\n"
+
+
+@pytest.mark.parametrize("name", ["enp6s18", "enp0s3"])
+def test_the_nic_gets_its_name_from_other_platforms_too(node, name):
+    stored = node.path(f"{STATE}/profile.yaml")
+    node.in_guest("imported", "sed", "-i", f"s/en[ps][0-9s]*/{name}/", "/etc/network/interfaces.d/dhcp")
+    node.run("richtfest", "guest", "shutdown", "imported")
+    stored.write_text(re.sub(r"nic_name: \w+", f"nic_name: {name}", stored.read_text()))
+    node.finish("apply", "--node")
+    node.finish("guest", "start", "imported")
+    address = node.json("guest", "list")[0]["address"]
+    wait_for(lambda: "SSH-2.0" in node.run("ssh-keyscan", address, check=False).stdout, f"SSH on {name}", 300, 2)
 
 
 def test_guests_that_ignore_the_shutdown_delay_no_other(node):

@@ -42,6 +42,9 @@ static void tell_proxmox(const struct rf_node_guest *guest, const struct rf_pve_
         printf("licences may depend on the VM's UUID; to keep it, set `uuid: %s`\n", config->uuid);
     if (config->mac && strcasecmp(config->mac, guest->mac) != 0 && strcasecmp(config->mac, guest->lan_mac) != 0)
         printf("the VM's network settings may depend on its MAC address; to keep it, set `mac: '%s'`\n", config->mac);
+    if (config->nic_name && strcmp(config->nic_name, guest->recipe->nic_name ?: "") != 0)
+        printf("Linux will rename its NIC, and then has no network; to keep the name, set `nic_name: %s`\n",
+               config->nic_name);
     if (config->local_clock && !guest->recipe->local_clock)
         printf("the VM's clock ran in local time; to match, set `clock: local`\n");
     json_object_foreach(config->dropped, key, why)
@@ -62,7 +65,7 @@ static void tell_hardware(const struct rf_node_guest *guest, const char *const *
         printf("the VM had more memory than the profile gives it; to match, set `memory: %s`\n", memory);
     if (appliance.ovf.windows && !guest->recipe->hyperv)
         printf("the VM runs Windows, which is faster with `hyperv: true`\n");
-    if (appliance.backup)
+    if (appliance.pve.keys)
         tell_proxmox(guest, &appliance.pve);
 }
 

@@ -26,9 +26,9 @@ static void print_json(const struct rf_appliance *appliance)
         json_object_set(document, "nics", ovf->nics);
     if (appliance->pve.keys) {
         const struct rf_pve_config *pve = &appliance->pve;
-        json_object_update_new(document,
-                               json_pack("{s:s*,s:s*,s:s*,s:s,s:O}", "name", pve->name, "mac", pve->mac, "uuid",
-                                         pve->uuid, "drivers", pve->drivers, "dropped", pve->dropped));
+        json_object_update_new(document, json_pack("{s:s*,s:s*,s:s*,s:s*,s:s,s:O}", "name", pve->name, "nic_name",
+                                                   pve->nic_name, "mac", pve->mac, "uuid", pve->uuid, "drivers",
+                                                   pve->drivers, "dropped", pve->dropped));
     }
     rf_autofree char *text = rf_json_text(document);
     fputs(text, stdout);
@@ -64,6 +64,8 @@ static void print_settings(const struct rf_appliance *appliance)
     printf("    settings:\n      firmware: %s\n%s", ovf->firmware ?: unstated, ovf->tpm ? "      tpm: true\n" : "");
     if (pve->drivers)
         printf("      drivers: %s\n", pve->drivers);
+    if (pve->nic_name)
+        printf("      nic_name: %s\n", pve->nic_name);
     if (pve->uuid)
         printf("      uuid: %s\n", pve->uuid);
     printf("%s%s", (pve->keys ? pve->local_clock : ovf->windows) ? "      clock: local\n" : "",
@@ -80,6 +82,9 @@ static void print_entry(const struct rf_appliance *appliance)
     for (size_t i = 0; i < appliance->count; i++)
         printf("  # disk %zu: %s (%s)\n", i + 1, appliance->disks[i].name, appliance->disks[i].format);
     print_nics(ovf->nics);
+    if (!appliance->pve.keys && !ovf->windows)
+        printf("  # Linux will name the NIC enp1s0. Configure that name before the export, or see the setting "
+               "`nic_name`.\n");
     print_dropped(appliance->pve.dropped);
     printf("  - name: %s\n    recipe: custom\n", appliance->pve.name ?: "imported");
     if (ovf->cores)

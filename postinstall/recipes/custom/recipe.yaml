@@ -3,7 +3,7 @@ recipe: 1
 title: imported VM or own ISO
 
 fetch: {manual: true}
-machine: {firmware: firmware, tpm: tpm, drivers: drivers, clock: clock, hyperv: hyperv, uuid: uuid}
+machine: {firmware: firmware, tpm: tpm, drivers: drivers, clock: clock, hyperv: hyperv, uuid: uuid, nic_name: nic_name}
 
 defaults: {cores: 2, memory: 2 GB, disk: 20 GB}
 minimums: {cores: 1, memory: 128 MB, disk: 64 MB}
@@ -35,6 +35,10 @@ settings:
   uuid:
     type: uuid
     title: system UUID in SMBIOS, on which licences may depend
+  nic_name:
+    type: choice
+    choices: [ens18, enp6s18, enp0s3]
+    title: the NIC's name in an imported Linux, which its PCI slot decides; enp1s0 if unset
   health:
     type: choice
     choices: [tcp, agent, running]

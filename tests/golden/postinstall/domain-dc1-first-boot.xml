@@ -24,7 +24,7 @@
   <on_crash>restart</on_crash>
   <devices>
     <disk type="file" device="disk" snapshot="internal">
-      <driver name="qemu" type="qcow2" cache="none" discard="unmap"/>
+      <driver name="qemu" type="qcow2" cache="none" discard="unmap" io="io_uring" iothread="1"/>
       <source file="/var/lib/libvirt/images/dc1.qcow2"/>
       <target dev="vda" bus="virtio"/>
       <serial>dc1</serial>
@@ -58,4 +58,9 @@
     </rng>
     <memballoon model="virtio" autodeflate="on" freePageReporting="on"/>
   </devices>
+  <iothreads>1</iothreads>
+  <pm>
+    <suspend-to-mem enabled="no"/>
+    <suspend-to-disk enabled="no"/>
+  </pm>
 </domain>

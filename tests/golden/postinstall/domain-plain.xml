@@ -27,7 +27,7 @@
   <on_crash>restart</on_crash>
   <devices>
     <disk type="file" device="disk" snapshot="internal">
-      <driver name="qemu" type="qcow2" cache="none" discard="unmap"/>
+      <driver name="qemu" type="qcow2" cache="none" discard="unmap" io="io_uring"/>
       <source file="/var/lib/libvirt/images/dc2.qcow2"/>
       <target dev="sda" bus="sata"/>
       <serial>dc2</serial>
@@ -69,4 +69,8 @@
     </tpm>
     <memballoon model="virtio" autodeflate="on" freePageReporting="on"/>
   </devices>
+  <pm>
+    <suspend-to-mem enabled="no"/>
+    <suspend-to-disk enabled="no"/>
+  </pm>
 </domain>

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Debian VM with UEFI and a data disk as an OVA. Like Debian's installer, it leaves no loader in \\EFI\\BOOT."""
+"""A Debian VM with UEFI and a data disk as an OVA.
+
+Like Debian's installer on a default Proxmox VM, it leaves no loader in \\EFI\\BOOT, and configures the NIC ens18."""
 
 import hashlib
 import pathlib
@@ -13,7 +15,7 @@ BUILD = r"""
 mmdebstrap --quiet --variant=important --include=linux-image-amd64,shim-signed,grub-efi-amd64-signed,zstd,dbus \
     --include=openssh-server,qemu-guest-agent,lvm2,ntfs-3g,e2fsprogs "" root "$1"
 printf 'LABEL=system / ext4 defaults 0 1\nLABEL=data /srv ext4 x-systemd.device-timeout=1h 0 2\n' >root/etc/fstab
-printf 'auto /en*=eth\niface eth inet dhcp\n' >root/etc/network/interfaces.d/dhcp
+printf 'allow-hotplug ens18\niface ens18 inet dhcp\n' >root/etc/network/interfaces.d/dhcp
 mkdir -p EFI/debian data
 echo "customer data" >data/orders.txt
 cp root/usr/lib/shim/shimx64.efi.signed EFI/debian/shimx64.efi
