@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest plan PROFILE: what apply would do here, and what that destroys. Writes nothing. */
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
@@ -14,6 +15,8 @@
 #include "installer/run/artefacts.h"
 #include "installer/run/inputs.h"
 #include "installer/run/keep_profile.h"
+
+#define SAMPLE_MACHINE "tests/machines/musterkunde-blank.json"
 
 struct options {
     const char *machine, *medium;
@@ -71,6 +74,17 @@ static int fail(const struct options *options, rf_error *error)
     return rf_say_error(error);
 }
 
+static void suggest_machine(const struct options *options, const rf_machine *machine)
+{
+    rf_autofree char *installed = rf_installed_path("../doc/richtfest/" SAMPLE_MACHINE);
+    if (!options->machine && machine->environment == RF_ENV_OTHER)
+        fprintf(
+            stderr,
+            "note: this plan is for the machine that you are on. For a server, save its `richtfest inventory` and add\n"
+            "      --machine FILE; to try a profile, add --machine %s\n",
+            installed ?: SAMPLE_MACHINE);
+}
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct options options = {0};
@@ -106,8 +120,11 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     struct rf_site_options where = {.medium = RF_MEDIUM_DIR, .target = RF_RUN_DIR "/target", .artefacts = artefacts};
     if (rf_site_new(profile, machine, &where, &site, &problems, &error) < 0)
         return fail(&options, error);
-    if (problems.count)
-        return refuse(&options, &problems, RF_BAD_MACHINE);
+    if (problems.count) {
+        refuse(&options, &problems, RF_BAD_MACHINE);
+        suggest_machine(&options, machine);
+        return RF_BAD_MACHINE;
+    }
     if (rf_site_warnings(site))
         fprintf(stderr, "%s\n", rf_site_warnings(site));
     if (rf_site_disks(site)) /* as apply says it, and goes on */

@@ -164,6 +164,15 @@ static bool is_reached(const struct rf_node_guest *guest)
     return false;
 }
 
+static bool has_drive_client(const struct rf_node_guest *server)
+{
+    for (size_t i = 0; i < server->node->guests_count; i++)
+        if (server->node->guests[i].recipe->drives && !server->node->guests[i].recipe->serves_directory &&
+            server->node->guests[i].directory == server->directory)
+            return true;
+    return false;
+}
+
 static void warn_guest(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
     const rf_profile *profile = guest->node->profile;
@@ -175,8 +184,14 @@ static void warn_guest(const struct rf_node_guest *guest, size_t index, rf_probl
     if (profile->requires.storage && bytes > profile->requires.storage)
         rf_profile_problem(profile, warnings, key,
                            "`ha` allocates the whole disks of %s, which exceed `requires.storage`", guest->asked->name);
-    if (!rf_guest_foreign(guest) && rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT) && !guest->bridge &&
-        !rf_node_vpn(guest->node) && !is_reached(guest))
+    if (guest->bridge || rf_node_vpn(guest->node) || is_reached(guest))
+        return;
+    if (guest->recipe->serves_drives && !has_drive_client(guest))
+        rf_profile_problem(profile, warnings, key,
+                           "no PC can reach %s; for a server in the office, bridge it before you install (" RF_DOCS
+                           "/how-to/office.md), or add `access.vpn.peers`",
+                           guest->asked->name);
+    if (!rf_guest_foreign(guest) && rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT))
         rf_profile_problem(profile, warnings, key, "nobody can reach %s; add `access.vpn.peers`", guest->asked->name);
 }
 

@@ -170,3 +170,10 @@ def test_a_wrong_answer_is_asked_again(tmp_path):
 def test_ctrl_d_writes_nothing(tmp_path):
     done = interview(tmp_path, "n1.kunde.example\n\x04")
     assert done.returncode == 64 and os.listdir(tmp_path) == [".ssh"]
+
+
+def test_an_office_server_gets_its_bridge_before_the_installation():
+    profile = new("--ip", "192.168.1.10/24,192.168.1.1", "--lan", "yes", "--mac", "52:54:00:12:34:56",
+                  "--guests", "active-directory")
+    assert profile["network"]["bridges"] == [{"name": "lan", "uplink": True}]
+    assert profile["guests"][0]["lan"] == {"address": "192.168.1.11/24", "open": "recipe"}

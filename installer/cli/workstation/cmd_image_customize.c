@@ -108,8 +108,43 @@ static void describe_delivery(const struct rf_customize_options *options)
     }
 }
 
+static bool has_payload(const json_t *manifest, const char *path)
+{
+    const json_t *payloads = json_object_get(manifest, "payloads");
+    for (size_t i = 0; i < json_array_size(payloads); i++)
+        if (strcmp(rf_json_string(json_array_get(payloads, i), "path") ?: "", path) == 0)
+            return true;
+    return false;
+}
+
+static void warn_of_missing_parts(const rf_node_model *model, const json_t *manifest, rf_problems *warnings)
+{
+    static const char *const needs[] = {[RF_POOL_CEPH] = "ceph-common", [RF_POOL_ZFS] = "zfs-dkms"};
+    const rf_profile *profile = model->profile;
+    const json_t *packages = json_object_get(json_object_get(manifest, "packages"), "node");
+    for (const struct rf_pool *pool = profile->storage.pools;
+         pool && pool < profile->storage.pools + profile->storage.pools_count; pool++) {
+        rf_autofree char *key = rf_pool_key(profile, pool);
+        if (packages && pool->kind < RF_COUNT(needs) && needs[pool->kind] &&
+            !json_object_get(packages, needs[pool->kind]))
+            rf_profile_problem(profile, warnings, key,
+                               "pool %s cannot start, because this ISO lacks its software; build one with `--with %s`",
+                               pool->name, rf_pool_kind_name(pool->kind));
+    }
+    for (size_t i = 0; i < model->guests_count; i++) {
+        const rf_recipe *recipe = model->guests[i].recipe;
+        rf_autofree char *key = rf_format("guests[%zu].recipe", i),
+                         *path = rf_format("/guests/%s", recipe->image ?: "");
+        if (recipe->image && !has_payload(manifest, path))
+            rf_profile_problem(profile, warnings, key,
+                               "%s cannot be created, because this ISO lacks its image; build one with %s in "
+                               "`--recipe`, or without that option",
+                               model->guests[i].asked->name, recipe->name);
+    }
+}
+
 /* This ISO may be older than the pins that `check` has read. */
-static void warn_of_applications(const char *iso, const rf_profile *profile)
+static void warn_of_contents(const char *iso, const rf_profile *profile)
 {
     rf_autoproblems rf_problems warnings = {0};
     rf_autojson json_t *inspected = NULL;
@@ -117,6 +152,7 @@ static void warn_of_applications(const char *iso, const rf_profile *profile)
     if (!model || rf_image_inspect_json(&(struct rf_inspect_options){.iso = iso}, &inspected, NULL) < 0)
         return;
     rf_autojson json_t *none = json_array();
+    warn_of_missing_parts(model, json_object_get(inspected, "manifest"), &warnings);
     rf_application_warnings(model, json_object_get(json_object_get(inspected, "manifest"), "artefacts") ?: none,
                             time(NULL), &warnings);
     rf_autofree char *text = rf_warnings_text(&warnings);
@@ -160,7 +196,7 @@ static int customize(struct rf_customize_options *options, const struct options 
         puts("the ISO contains a cluster ticket: keep it private until the node has joined");
     describe_delivery(options);
     if (profile)
-        warn_of_applications(options->iso, profile);
+        warn_of_contents(options->iso, profile);
     return RF_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest new: a first profile, from questions or options. */
 #include "base/core/file.h"
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "installer/cli/subcommand.h"
 #include "installer/cli/workstation/new_profile.h"
@@ -33,6 +34,11 @@ static const struct rf_option known[] = {
     RF_OPTION_TEXT(answers, ip, "ip", "SPEC", "use dhcp (the default) or ADDRESS/PREFIX,GATEWAY"),
     RF_OPTION_TEXT(answers, dns, "dns", "LIST", "use these DNS servers (default: none, or those of DHCP)"),
     RF_OPTION_TEXT(answers, guests, "guests", "LIST", "add guests, as [NAME=]RECIPE,… (default: none)"),
+    RF_OPTION_TEXT(answers, lan, "lan", "yes|no",
+                   "bridge the guests that PCs in the server's network use (default: no)"),
+    RF_OPTION_TEXT(answers, mac, "mac", "ADDRESS", "with --lan, name the server's NIC by its MAC address"),
+    RF_OPTION_TEXT(answers, lan_address, "lan-address", "FIRST",
+                   "with --lan, number those guests from FIRST (default: after the server)"),
     RF_OPTION_TEXT(answers, peers, "vpn-peers", "LIST", "name the VPN's devices (default: none)"),
     RF_OPTION_TEXT(answers, backup, "backup", "REPOSITORY", "back up to this restic repository (default: none)"),
     RF_OPTION_TEXT(answers, alerts, "alerts", "LIST", "send alerts to these email addresses (default: none)"),
@@ -129,6 +135,17 @@ static bool has_static_address(const answers *given)
     return strcasecmp(given->ip, "dhcp") != 0;
 }
 
+static bool may_be_in_office(const answers *given)
+{
+    rf_autofree char *address = rf_format("%.*s", (int)strcspn(given->ip, ","), given->ip);
+    return rf_ip_family(address) == RF_IPV4 && !rf_ip_is_public(address) && strcasecmp(given->guests, "none") != 0;
+}
+
+static char *suggest_lan_address(const answers *given)
+{
+    return rf_new_address_after(given->ip, 1);
+}
+
 static bool has_alerts(const answers *given)
 {
     return strcasecmp(given->alerts, "none") != 0;
@@ -156,6 +173,12 @@ static const struct question {
     {"IP address (dhcp, or ADDRESS/PREFIX,GATEWAY)", .usual = "dhcp"},
     {"DNS servers", .usual = "none", .applies = has_static_address},
     {"Guests, as RECIPE or NAME=RECIPE, separated by commas", .usual = "none", .choices = rf_new_recipes_text},
+    {"Do PCs in this network use the server? That cannot be added later without the console (yes, no)", .usual = "no",
+     .applies = may_be_in_office},
+    {"MAC address of the server's NIC in that network", .applies = rf_new_has_lan,
+     .if_missing = "the bridge needs the MAC address of the server's NIC; its firmware setup shows it"},
+    {"First address for the guests, outside the router's DHCP range", .suggest = suggest_lan_address,
+     .applies = rf_new_has_lan},
     {"Names of the VPN's devices, which desktops and drives need", .usual = "none"},
     {"Backup repository (sftp:USER@HOST:PATH, s3:HOST/BUCKET or rest:URL)", .usual = "none"},
     {"Email addresses for alerts", .usual = "none"},

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/workstation/new_profile.h"
 
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/json_output.h"
 #include "postinstall/catalog/recipe.h"
 #include "profiles/schema/patterns_upkeep.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <strings.h>
 
@@ -16,6 +19,8 @@
 #define WINDOWS_RECIPE "custom"
 static const char *const windows_keys[] = {
     "memory: 8 GB", "disk: 80 GB", "settings: {firmware: uefi, tpm: true, clock: local, hyperv: true, port: 3389}"};
+
+enum { RDP_PORT = 3389 };
 
 /* Whether every YAML parser reads the text unquoted as this string. */
 static bool is_plain(const char *text)
@@ -70,6 +75,50 @@ static void put_node(char **text, const struct rf_new_answers *answers)
     for (char *rest = keys, *line; (line = strsep(&rest, "\r\n"));)
         if (*line && *line != '#')
             put(text, "        - ", line);
+}
+
+bool rf_new_has_lan(const struct rf_new_answers *answers)
+{
+    bool yes = false;
+    return answers->lan && (rf_spell_boolean(answers->lan, &yes) ? yes : strcasecmp(answers->lan, "y") == 0);
+}
+
+char *rf_new_address_after(const char *text, unsigned count)
+{
+    rf_autofree char *written = rf_format("%.*s", (int)strcspn(text, "/,"), text);
+    char result[INET_ADDRSTRLEN];
+    struct in_addr address;
+    if (inet_pton(AF_INET, written, &address) != 1)
+        return NULL;
+    address.s_addr = htonl(ntohl(address.s_addr) + count);
+    return rf_strdup(inet_ntop(AF_INET, &address, result, sizeof(result)));
+}
+
+static int check_lan(const struct rf_new_answers *answers, rf_error **err)
+{
+    rf_autofree char *own = rf_new_address_after(answers->ip ?: "", 0);
+    rf_autofree char *network = own ? rf_format("%.*s", (int)strcspn(answers->ip, ","), answers->ip) : NULL;
+    if (answers->lan && !rf_spell_boolean(answers->lan, &(bool){0}) && fnmatch("[YyNn]", answers->lan, 0) != 0)
+        return rf_fail(err, RF_USAGE, "expected yes or no");
+    if (rf_new_has_lan(answers) && !own)
+        return rf_fail(err, RF_USAGE, "a server for the PCs of its network needs a static IPv4 address; add --ip");
+    if (!rf_new_has_lan(answers) && (answers->mac || answers->lan_address))
+        return rf_fail(err, RF_USAGE, "requires --lan yes");
+    if (answers->lan_address && !rf_ip_overlap(answers->lan_address, network))
+        return rf_fail(err, RF_USAGE, "expected an address in the network of %s", network);
+    return 0;
+}
+
+static void put_bridge(char **text, const struct rf_new_answers *answers)
+{
+    if (!rf_new_has_lan(answers)) {
+        rf_append(text, "# For PCs in the server's own network, add a bridge before you install (how-to/office.md in "
+                        "the manual).\n");
+        return;
+    }
+    put(text, "    match:\n      mac: ", answers->mac ?: "52:54:00:00:00:01");
+    rf_append(text, "  # Guests with `bridge` are in the server's network. Only the installer creates this bridge.\n"
+                    "  bridges: [{name: lan, uplink: true}]\n");
 }
 
 static int put_network(char **text, const char *ip, const char *dns, rf_error **err)
@@ -281,6 +330,23 @@ static void put_guest(char **text, const struct guest *guest, const char *contro
     put_settings(text, guest, in_domain, domain);
 }
 
+/* PCs reach web applications through the node's proxy. */
+static bool serves_pcs(const struct guest *guest)
+{
+    const rf_recipe *recipe = guest->recipe;
+    return recipe && (recipe->serves_directory || recipe->serves_drives || guest->windows ||
+                      (!recipe->fetch.manual && !recipe->fetch.url && rf_recipe_opens_to_vpn(recipe, RDP_PORT)));
+}
+
+static void put_lan(char **text, const struct rf_new_answers *answers, unsigned index)
+{
+    const char *prefix = strchr(answers->ip, '/') ?: "";
+    rf_autofree char *address =
+        rf_new_address_after(answers->lan_address ?: answers->ip, index + !answers->lan_address);
+    rf_append(text, "    bridge: lan\n    lan: {address: %s%.*s, open: recipe}\n", address ?: "",
+              (int)strcspn(prefix, ","), prefix);
+}
+
 static int put_guests(char **text, const struct rf_new_answers *answers, rf_error **err)
 {
     rf_autofree char *list = is_given(answers->guests) ? rf_spell_lower(answers->guests) : NULL;
@@ -291,8 +357,11 @@ static int put_guests(char **text, const struct rf_new_answers *answers, rf_erro
     const char *domain = dot && strchr(dot + 1, '.') ? dot + 1 : answers->hostname;
     rf_append(text, "\n# The virtual machines. `richtfest recipe list` shows the recipes.\n%s",
               guests.count ? "guests:\n" : "# guests:\n#   - name: vm1\n#     recipe: debian\n");
-    for (size_t i = 0; i < guests.count; i++)
+    for (unsigned i = 0, bridged = 0; i < guests.count; i++) {
         put_guest(text, &guests.items[i], guests.controller, domain);
+        if (rf_new_has_lan(answers) && serves_pcs(&guests.items[i]))
+            put_lan(text, answers, bridged++);
+    }
     return 0;
 }
 
@@ -341,8 +410,9 @@ int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, r
     if (answers->disks && answers->disks[strspn(answers->disks, "0123456789")])
         return rf_fail(err, RF_USAGE, "expected a number");
     put_node(&text, answers);
-    if (put_network(&text, answers->ip, answers->dns, err) < 0)
+    if (put_network(&text, answers->ip, answers->dns, err) < 0 || check_lan(answers, err) < 0)
         return -1;
+    put_bridge(&text, answers);
     put_storage(&text, answers);
     if (put_encryption(&text, answers->encryption, err) < 0 || put_guests(&text, answers, err) < 0)
         return -1;

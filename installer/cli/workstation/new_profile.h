@@ -4,6 +4,8 @@
 
 #include "base/core/error.h"
 
+#include <stdbool.h>
+
 /* A member that is NULL gets a valid placeholder, so that the answers can be validated one at a time. */
 struct rf_new_answers {
     const char *hostname, *id, *timezone, *admin;
@@ -14,7 +16,8 @@ struct rf_new_answers {
     /* Each may be "none". */
     const char *dns, *alerts, *peers; /* separated like `guests` */
     const char *backup, *encryption;
-    const char *smtp; /* [USER@]HOST:PORT */
+    const char *lan, *mac, *lan_address; /* "yes" or "no"; the uplink's NIC; the first bridged guest */
+    const char *smtp;                    /* [USER@]HOST:PORT */
 };
 
 /* The profile's text, which the caller validates and frees. Answers are quoted as YAML requires. RF_USAGE if `disks`,
@@ -23,3 +26,10 @@ int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, r
 
 /* The recipes that `guests` may name, as indented lines with their titles, and then the others. The caller frees it. */
 char *rf_new_recipes_text(void);
+
+/* Whether `lan` says yes. */
+bool rf_new_has_lan(const struct rf_new_answers *answers);
+
+/* The IPv4 address that is `count` after the one that `text` begins with; NULL if there is none. The caller frees
+ * it. */
+char *rf_new_address_after(const char *text, unsigned count);
