@@ -41,6 +41,8 @@
 #define RF_CONFIG_DIR "/etc/richtfest"                      /* generated; belongs to one root */
 #define RF_HTTP_PROXY_FILE RF_CONFIG_DIR "/proxy.env"       /* 0600: http_proxy= and no_proxy= */
 #define RF_RUN_DIR "/run/richtfest"                         /* 0700: of this boot only */
+#define RF_LIVE_EVENTS RF_RUN_DIR "/events.jsonl"           /* the live system's event log */
+#define RF_LIVE_PROFILE RF_RUN_DIR "/live-profile.yaml"     /* 0600: what the live system fetched, even if invalid */
 #define RF_TRIAL_GOOD RF_RUN_DIR "/trial-good"              /* boot counting has ended */
 #define RF_MEDIUM_DIR "/run/initramfs/live"                 /* where the initrd mounts the medium */
 #define RF_MEDIUM_MANIFEST RF_MEDIUM_DIR "/richtfest/manifest.json"

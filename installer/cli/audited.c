@@ -13,9 +13,10 @@
 #include <fnmatch.h>
 #include <string.h>
 
-static const char *const readers[] = {
-    "* list", "* inspect",    "check",           "inventory", "plan",     "status", "load",         "events",
-    "audit",  "profile show", "profile flatten", "new",       "handover", "manual", "recipe check", "cluster status"};
+static const char *const readers[] = {"* list",          "* inspect", "check",    "inventory", "plan",
+                                      "status",          "load",      "events",   "audit",     "profile show",
+                                      "profile flatten", "new",       "handover", "manual",    "recipe check",
+                                      "cluster status",  "report"};
 
 static bool has_word(const char *pattern, int argc, char **argv)
 {

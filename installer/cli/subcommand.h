@@ -58,7 +58,7 @@ extern const struct rf_subcommand rf_cmd_mail_login, rf_cmd_mail_test, rf_cmd_vp
     rf_cmd_admin_revoke;
 extern const struct rf_subcommand rf_cmd_pool_list, rf_cmd_pool_login, rf_cmd_pool_start, rf_cmd_pool_prune,
     rf_cmd_pool_forget;
-extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
+extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual, rf_cmd_report, rf_cmd_guest_enroll_keys;
 extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer, rf_cmd_proxmox_vm;
 extern const struct rf_subcommand rf_cmd_profile_flatten, rf_cmd_audit, rf_cmd_audit_login, rf_cmd_audit_send;
 extern const struct rf_subcommand rf_cmd_fleet_status, rf_cmd_fleet_trust, rf_cmd_fleet_plan, rf_cmd_fleet_apply,

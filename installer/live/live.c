@@ -34,7 +34,6 @@ enum { FILL_SECONDS = 1200 };
 
 enum { AGAIN_SECONDS = 30 }; /* a profile that is wrong on its server may be mended there meanwhile */
 
-#define EVENTS RF_RUN_DIR "/events.jsonl"
 #define SPOOL RF_RUN_DIR "/report.spool"
 
 /* The identity until a profile is there: what stands on the provider's invoice, as far as the firmware knows it. */
@@ -70,6 +69,7 @@ static int try_profile(struct rf_session *session, const char *medium, struct rf
     if (rf_source_find(medium, session->runner, source, err) < 0 || rf_source_fetch(source, medium, session, err) < 0 ||
         rf_source_verify(source, err) < 0)
         return -1;
+    rf_write_file(RF_LIVE_PROFILE, source->text, source->size, 0600, NULL); /* only `richtfest report` reads it */
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = rf_check_profile(source->name, source->text, source->size, &problems);
     if (profile)
@@ -92,7 +92,7 @@ static int try_profile(struct rf_session *session, const char *medium, struct rf
 static void tell_bad_profile(const char *name, const char *report, const rf_error *error)
 {
     rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, name);
+    rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_LIVE_EVENTS, name);
     rf_live_remote_attach(&session);
     rf_session_report(&session, NULL, report, NULL);
     rf_session_end(&session, error, NULL);
@@ -198,7 +198,7 @@ static void keep_undelivered(const rf_profile *profile)
         return;
     rf_autofree char *why = rf_error_text(error);
     rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, profile->node.id);
+    rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_LIVE_EVENTS, profile->node.id);
     rf_emit_message(session.events, RF_PROGRESS, "%zu event%s not delivered to report.url: %s%s", count,
                     count == 1 ? "" : "s", error ? "they may be lost: " : "the node will send them", error ? why : "");
 }
@@ -243,13 +243,17 @@ static bool wait_for_another(struct rf_session *session, const struct rf_source 
     if (rf_live_is_remote())
         return false;
     if ((code != RF_BAD_MACHINE && code != RF_BAD_PROFILE) || !source->url) {
-        rf_emit_message(session->events, RF_WAITING, "the installation has stopped; fix the problem above and reboot");
+        rf_emit_message(session->events, RF_WAITING,
+                        "the installation has stopped; fix the problem above and reboot. For a bug report, first log "
+                        "in by SSH and run 'richtfest report'");
         return false;
     }
-    rf_emit_message(session->events, RF_WAITING,
-                    "the installation has stopped; the profile is fetched again every %d s, and the installation "
-                    "continues when it changes. If you fix the machine instead, reboot it",
-                    AGAIN_SECONDS);
+    rf_emit_message(
+        session->events, RF_WAITING,
+        "the installation has stopped; the profile is fetched again every %d s, and the installation "
+        "continues when it changes. If you fix the machine instead, reboot it. For a bug report, log in by SSH "
+        "and run 'richtfest report'",
+        AGAIN_SECONDS);
     do
         sleep(AGAIN_SECONDS);
     while (!rf_source_changed(source));
@@ -312,7 +316,7 @@ static void *make_ready(void *data)
 static bool wait_for_workstation(const char *medium, const char *name)
 {
     rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, name);
+    rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_LIVE_EVENTS, name);
     rf_live_network_boot(&session);
     return rf_live_remote_wait(&session, medium);
 }
@@ -325,7 +329,7 @@ static int run_profiles(const char *medium, const char *name)
     do { /* what is still to be reported leaves with the session, before the reboot; what does not goes along with the node */
         again = false;
         rf_autosession struct rf_session session;
-        rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, name);
+        rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_LIVE_EVENTS, name);
         rf_live_remote_attach(&session);
         code = run(&session, medium, name, &installed, &again);
     } while (again);
