@@ -30,9 +30,9 @@ from richtfest_lab.suite import IMAGES, ISO, KEPT, LOGS, PROGRAM, ROOT, Lab
 from richtfest_lab.vm.machine import free_port
 from richtfest_lab.vm.tpm import Tpm
 
-pytest.register_assert_rewrite("identity_walk", "rehearsal_emulated", "rehearsal_fleet", "rehearsal_keytab",
-                               "rehearsal_office", "rehearsal_person", "rehearsal_pool", "rehearsal_swarm",
-                               "rehearsal_trial")
+pytest.register_assert_rewrite("identity_walk", "rehearsal_emulated", "rehearsal_fleet", "rehearsal_import",
+                               "rehearsal_keytab", "rehearsal_office", "rehearsal_person", "rehearsal_pool",
+                               "rehearsal_support", "rehearsal_swarm", "rehearsal_trial")
 
 KEEP_DISKS = "RF_KEEP_DISKS"  # set: disks of failed tests are kept too
 

@@ -17,6 +17,7 @@ import pytest
 from rehearsal_admin import revoke_an_admin
 from rehearsal_emulated import emulated, roll_back_the_controller, send_a_large_request, use_the_kernels_mounts
 from rehearsal_fleet import manage_from_a_workstation
+from rehearsal_import import import_and_retire
 from rehearsal_keytab import repair_the_keytab
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
                               assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
@@ -24,6 +25,7 @@ from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_ho
 from rehearsal_person import follow_one_person
 from rehearsal_pool import move_the_drives
 from rehearsal_second_site import continue_at_second_site
+from rehearsal_support import open_cockpit_through_the_vpn, write_a_bug_report
 from rehearsal_swarm import HOST as STACK_HOST, serve_a_stack
 from rehearsal_trial import change_a_trial
 from richtfest_lab.benches.container import ip, wait_for
@@ -32,7 +34,6 @@ from richtfest_lab.clients.laptop import Laptop
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import compose_sample
-from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.inputs.copies import Copies, version_of
 from richtfest_lab.native.bench import add_images, set_native
 from richtfest_lab.network.httpd import Server
@@ -59,9 +60,6 @@ MONITORING = f"""monitoring:
 """
 BACKUP = f"backup: {{repository: {REPOSITORY}, test: never}}\n"
 PARTY, LETTER, DOCUMENT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "/srv/disk2/shares/office/offer.odt"
-OLD_SERVER = """  - {name: old, recipe: custom, cores: 1, memory: 192 MiB, disk: 1 GiB, data_disks: [{size: 9 MiB}],
-     address: 10.20.0.40, backup: false, settings: {health: running, drivers: plain}}
-"""
 
 
 @pytest.fixture(scope="module")
@@ -242,6 +240,11 @@ def test_users_work_in_the_crm_and_on_a_drive(office, party, price_list):
     assert PARTY in office.parties("bernd")
     assert TEXT in office.share("bernd", "Office", "get prices.txt -")
     assert "NT_STATUS_ACCESS_DENIED" in office.share("bernd", "Office", "mkdir own")
+
+
+@pytest.mark.core
+def test_an_admin_opens_cockpit_through_the_vpn(node, laptop):
+    open_cockpit_through_the_vpn(node, laptop)
 
 
 def test_a_user_works_on_the_desktop(office, letter):
@@ -494,6 +497,11 @@ def test_an_interrupted_restore_of_the_crm_resumes_and_revives_no_session(node, 
     assert_refused(office, employee)
 
 
+@pytest.mark.core
+def test_a_bug_report_has_no_secret(node, office, backed_up):
+    write_a_bug_report(node, office)
+
+
 def test_the_crm_is_restored_live_and_keeps_new_records(node, office):
     office.crm("anna").create("party.party", name="Saved GmbH")
     node.run("richtfest", "backup", "login", input="")
@@ -508,18 +516,7 @@ def test_the_crm_is_restored_live_and_keeps_new_records(node, office):
 
 
 def test_an_old_server_is_imported_and_retired(node, tmp_path):
-    profile = node.path(f"{STATE}/profile.yaml")
-    before, console = profile.read_text(), node.path("/var/log/libvirt/qemu/old-console.log")
-    write_reader_ova(node, tmp_path)
-    profile.write_text(before.replace("\nguests:\n", f"\nguests:\n{OLD_SERVER}"))
-    node.succeed("guest", "import", "old", "/root/vm.ova")
-    node.succeed("apply", "--node")
-    wait_for(lambda: "customer data" in console.read_text(), "the imported guest")
-    node.virsh("destroy", "old")
-    profile.write_text(before)
-    node.succeed("guest", "delete", "old", "--with-its-disk")
-    node.succeed("apply", "--node")
-    assert_healthy(node)
+    import_and_retire(node, tmp_path)
 
 
 def test_a_compose_file_is_published_under_its_hostname(node, office, program):
