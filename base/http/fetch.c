@@ -431,6 +431,7 @@ static int fetch_body(const struct rf_fetch *fetch, struct body *body, rf_error 
 {
     rf_autofree char *shown = rf_url_public(fetch->url);
     bool mended = false;
+    size_t furthest = 0;
     for (unsigned number = 1;; number++) {
         rf_autofree char *why = NULL;
         enum outcome outcome = attempt(fetch, body, &why);
@@ -442,6 +443,10 @@ static int fetch_body(const struct rf_fetch *fetch, struct body *body, rf_error 
         }
         if (outcome != AGAIN)
             return rf_fail(err, RF_BAD_PROFILE, "cannot fetch %s: %s", shown, why);
+        if (fetch->resume && body->size > furthest) { /* an attempt that got further does not count */
+            number = furthest ? 1 : number;
+            furthest = body->size;
+        }
         if (fetch->attempts && number >= fetch->attempts)
             return rf_fail(err, RF_FAILED, "cannot fetch %s: %s (%u attempts)", shown, why, number);
         if (too_late(fetch))

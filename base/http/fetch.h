@@ -21,7 +21,7 @@ struct rf_fetch {
     struct rf_fetch_credentials credentials;
     size_t max;         /* a larger body is rejected, never cut */
     unsigned seconds;   /* one attempt */
-    unsigned attempts;  /* 0: for ever */
+    unsigned attempts;  /* 0: for ever; with `resume`, counted from the last one that got further */
     unsigned pause_max; /* seconds: the back-off doubles from 1 up to this */
     double deadline;    /* as rf_now() has it: no attempt goes on, and none begins, after that; 0: none */
     /* An attempt with less than `floor` bytes a second (0: 100) for `floor_seconds` is given up. With 0 seconds,

@@ -356,14 +356,15 @@ def test_sftp_uses_the_key_that_login_prints(node):
     node.run("sh", "-ec", f"{new_host_key}; kill -HUP $(cat /run/nas.pid); sleep 2")
     before = sorted(os.listdir(node.path("/srv/local/snapshots")))
     assert "host key has changed" in node.backup("run", "box", check=False).stdout
-    assert "host key has changed" in str(node.json("alerts", "list"))
+    assert "backup-repository" in node.run("richtfest", "alerts", "list").stdout
+    assert "host key has changed" in node.run("richtfest", "status", check=False).stdout
     assert "host key has changed" in node.backup("login", input="", check=False).stdout
     assert sorted(os.listdir(node.path("/srv/local/snapshots"))) == before
     page = (TOP / "docs/how-to/backup.md").read_text().partition("## A changed host key")[2]
     script = re.search(r"```sh\n(.*?)```", page, re.S)[1].replace("sudo ", "").replace("HOST", "'[127.0.0.1]:2222'")
     node.run("sh", "-ec", script, input="")
     save(node)
-    assert "host key" not in str(node.json("alerts", "list"))
+    assert "backup-repository" not in node.run("richtfest", "alerts", "list").stdout
 
 
 def revoke_admin(node):

@@ -236,7 +236,7 @@ def test_new_guests_trust_the_certificates_of_2023_and_older_ones_on_request(nod
     richtfest(node, "apply", "--node")
     assert certificates() == wanted and "guest/box/secure-boot" not in node.json("alerts", "list")
     node.virsh("destroy", "box")
-    node.run("qemu-img", "convert", "-n", "/usr/share/OVMF/OVMF_VARS_4M.ms.fd", variables)  # as earlier releases
+    node.run("qemu-img", "convert", "-nOqcow2", "/usr/share/OVMF/OVMF_VARS_4M.ms.fd", variables)  # as in 0.3.0
     node.run("qemu-img", "snapshot", "-c", "earlier", variables)
     richtfest(node, "apply", "--node")
     assert certificates() == set() and "enroll-keys box" in node.json("alerts", "list")["guest/box/secure-boot"]

@@ -223,7 +223,9 @@ def test_mirrors_come_first_and_a_broken_download_is_resumed(builder, publisher)
     pages["/mirror.zip"] = mirror = Resumable(archive)
     listed = "".join(f"<zip>{publisher.base}/{name}.zip</zip>" for name in ("missing", "mirror"))
     pages[UPDATES] = pages[UPDATES].replace("</nextcloud>", f"<downloads>{listed}</downloads></nextcloud>")
-    builder.run("fetch")
+    publisher.offer_app("34.0.6", "calendar", calendar(publisher))
+    done = builder.run("fetch")
+    assert done.returncode == 0, done.stdout
     assert builder.versions()["nextcloud"] == "34.0.6" and not publisher.site.asked("/nextcloud-34.0.6.zip")
     assert mirror.starts == [part * (len(archive) // 3 + 1) for part in range(3)]
 
