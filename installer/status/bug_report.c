@@ -16,6 +16,7 @@ enum { PROFILE_MAX = 4 << 20, ARCHIVE_MAX = 256 << 20, PART_SECONDS = 120 };
 
 #define FOLDER "richtfest-report"
 #define SELF "richtfest"
+#define UPGRADE_LOGS "/var/log/unattended-upgrades/unattended-upgrades"
 #define JOURNAL "journalctl", "--no-pager", "--quiet", "--output=short-iso", "--lines=10000"
 
 const char rf_bug_report_notice[] =
@@ -56,6 +57,10 @@ static const struct part {
     {"status.json", RF_ARGV(SELF, "status", "--json", "--recorded")},
     {"failed-units.txt", RF_ARGV("systemctl", "--failed", "--no-pager")},
     {"events.jsonl", RF_ARGV("tail", "--quiet", "--lines=5000", RF_LIVE_EVENTS, RF_STATE_EVENTS)},
+    {"updates.log",
+     RF_ARGV("tail", "--lines=500", "/var/log/apt/history.log", UPGRADE_LOGS ".log", UPGRADE_LOGS "-dpkg.log")},
+    {"qemu.log", RF_ARGV("find", "/var/log/libvirt/qemu", "-name", "*.log", "!", "-name", "*-console.log", "-exec",
+                         "tail", "--verbose", "--lines=200", "{}", "+")},
     {"kernel.log", RF_ARGV(JOURNAL, "--dmesg")},
     {"kernel-previous-boot.log", RF_ARGV(JOURNAL, "--dmesg", "--boot=-1")},
     {"services.log",

@@ -5,12 +5,13 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <glob.h>
 #include <regex.h>
 #include <string.h>
 
-enum { SECRET_MIN = 6, FILE_MAX = 1 << 20 };
+enum { SECRET_MIN = 6, UNMISTAKABLE = 12, FILE_MAX = 1 << 20 };
 
 void rf_redact_add(json_t *secrets, const char *secret)
 {
@@ -21,6 +22,18 @@ void rf_redact_add(json_t *secrets, const char *secret)
     rf_autosecret char *quoted = string ? json_dumps(string, JSON_ENCODE_ANY) : NULL;
     if (quoted) /* as the event log spells it */
         json_object_setn_new_nocheck(secrets, quoted + 1, strlen(quoted) - 2, json_true());
+}
+
+void rf_redact_spare_words(json_t *secrets, const char *shown)
+{
+    const char *secret;
+    json_t *value;
+    void *next;
+    json_object_foreach_safe(secrets, next, secret, value)
+    {
+        if (fnmatch("+([a-z])", secret, FNM_EXTMATCH) == 0 && strstr(shown, secret))
+            json_object_del(secrets, secret);
+    }
 }
 
 static void add_lines(json_t *secrets, const char *text, const char *(*secret_in)(const char *line))
@@ -109,6 +122,7 @@ static const struct {
     {"(Authorization: [a-z]+ )" WORD "+", RF_HIDDEN, REG_ICASE},
     {"(" NAME " ?= ?(\\\\?[\"'])?)" WORD "+", RF_HIDDEN, REG_ICASE},
     {"((password|secret|token)\\\\?\": ?\\\\?\")[^\"\\]+", RF_HIDDEN, REG_ICASE},
+    {"(\"data\":\")[^\"]+", RF_HIDDEN, 0}, /* of a secret object on QEMU's command line */
     {"((PASSWORD|SECRET|TOKEN)[A-Z_]*: (\\\\?[\"'])?)" WORD "+", RF_HIDDEN, 0},
 };
 
@@ -128,6 +142,25 @@ static char *hide_form(size_t row, const char *text)
     }
     rf_append_at(&result, &length, "%s", text + at);
     regfree(&regex);
+    return result;
+}
+
+/* The "n" of an escaped line end in JSON is no part of a word. */
+static bool is_whole_word(const char *text, const char *found, size_t length)
+{
+    const bool joined = found > text && isalnum((unsigned char)found[-1]) && !(found > text + 1 && found[-2] == '\\');
+    return length >= UNMISTAKABLE || (!joined && !isalnum((unsigned char)found[length]));
+}
+
+static char *hide_word(const char *secret, const char *text)
+{
+    char *result = NULL;
+    size_t length = 0;
+    const char *rest = text;
+    for (const char *found; (found = strstr(rest, secret)); rest = found + strlen(secret))
+        rf_append_at(&result, &length, "%.*s%s", (int)(found - rest), rest,
+                     is_whole_word(text, found, strlen(secret)) ? RF_HIDDEN : secret);
+    rf_append_at(&result, &length, "%s", rest);
     return result;
 }
 
@@ -153,7 +186,7 @@ char *rf_redact(const json_t *secrets, const char *text)
     char *result = rf_strdup(text);
     for (size_t i = 0; i < count; i++)
         if (strstr(result, known[i]))
-            replace_text(&result, rf_replace(result, known[i], RF_HIDDEN));
+            replace_text(&result, hide_word(known[i], result));
     for (size_t i = 0; i < RF_COUNT(forms); i++)
         replace_text(&result, hide_form(i, result));
     return result;

@@ -14,11 +14,12 @@
 /* Settings are free text, and an own recipe may have any, so only these are shown. */
 #define PUBLIC_SETTINGS                                                                                                \
     "@(host|port|realm|domain|name|group|groups|units|read|write|admins|language|phone_region|country_code|folder|"    \
-    "health_path|format|firmware|drivers|uuid|nic_name|clock|joins|passwords|password_length|password_history|"        \
-    "lockout|"                                                                                                         \
-    "*_days|*_disk|*_gb|*_mib)"
-#define PERSONAL_SETTINGS "@(given|surname|mail|company)"
+    "health|health_path|seconds|format|firmware|drivers|uuid|nic_name|clock|passwords|password_length|"                \
+    "password_history|lockout|disk|*_days|*_disk|*_gb|*_mib)"
 #define PRIVATE_SETTINGS "@(variables|files|env*)" /* with everything below them */
+#define SECRET_KEYS "*@(pass|pw|secret|token|key|credential|licen[cs]e)*"
+
+enum { TOKEN_MIN = 16 };
 
 static bool matches(const char *pattern, const char *text)
 {
@@ -32,13 +33,21 @@ static void set_text(rf_node *node, char *text)
     node->plain = false;
 }
 
+/* Ordinary values, such as "warning", are all over the logs, and must stay there. */
+static bool looks_secret(const rf_node *node)
+{
+    return (node->key && fnmatch(SECRET_KEYS, node->key, FNM_EXTMATCH | FNM_CASEFOLD) == 0) ||
+           (strlen(node->text) >= TOKEN_MIN && matches("+([A-Za-z0-9+=_-])", node->text) &&
+            strpbrk(node->text, "0123456789"));
+}
+
 static void hide(rf_node *node, json_t *secrets)
 {
     for (size_t i = 0; i < node->count; i++)
         hide(&node->children[i], secrets);
     if (node->kind != RF_NODE_TEXT || rf_node_empty(node) || matches("@(true|false)", node->text))
         return;
-    if (secrets)
+    if (looks_secret(node))
         rf_redact_add(secrets, node->text);
     set_text(node, rf_strdup(RF_HIDDEN));
 }
@@ -46,7 +55,7 @@ static void hide(rf_node *node, json_t *secrets)
 static void redact_setting(rf_node *node, const char *key, json_t *secrets)
 {
     if (matches(PRIVATE_SETTINGS, key) || (node->kind == RF_NODE_TEXT && !matches(PUBLIC_SETTINGS, key))) {
-        hide(node, matches(PERSONAL_SETTINGS, key) || matches("users", key) ? NULL : secrets);
+        hide(node, secrets);
         return;
     }
     for (size_t i = 0; i < node->count; i++)
@@ -60,11 +69,12 @@ static void redact_sensitive(rf_node *node, json_t *secrets)
         redact_sensitive(&node->children[i], secrets);
     if (node->kind != RF_NODE_TEXT)
         return;
+    const bool webhook = matches("name", node->key) && matches("+([a-z0-9-])", node->text) && !looks_secret(node);
     char *fingerprint = rf_ssh_key_fingerprint(node->text);
     if (fingerprint)
         set_text(node, fingerprint);
-    else if (!matches("+([a-z0-9:])://+([![:space:]\"'\\\\])", node->text))
-        hide(node, matches("@(+([a-z-])|sftp:*|/*)", node->text) ? NULL : secrets); /* names and paths are in logs */
+    else if (!webhook && !matches("+([a-z0-9:])://+([![:space:]\"'\\\\])", node->text))
+        hide(node, secrets);
 }
 
 static const struct rf_field *field_named(const struct rf_table *table, const struct rf_field *group, const char *key)
@@ -105,5 +115,7 @@ char *rf_redact_profile(const char *text, size_t size, json_t *secrets)
     if (!root)
         return rf_strdup("# The profile is left out: it is not valid YAML, so its secrets cannot be found.\n");
     redact_map(root, &rf_profile_table, NULL, secrets);
-    return rf_yaml_emit(root);
+    char *shown = rf_yaml_emit(root);
+    rf_redact_spare_words(secrets, shown);
+    return shown;
 }

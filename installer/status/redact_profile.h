@@ -4,6 +4,7 @@
 
 #include "base/core/json.h"
 
-/* YAML without comments, and without the values that may be secret. It need not be a valid profile. What it hides is
- * added to `secrets` (installer/status/redact.h), because logs may quote it. The caller frees it. */
+/* YAML without comments, and without the values that may be secret. It need not be a valid profile. Hidden values that
+ * look like secrets are added to `secrets` (installer/status/redact.h), because logs may quote it. The caller frees
+ * it. */
 char *rf_redact_profile(const char *text, size_t size, json_t *secrets);

@@ -9,7 +9,8 @@ import pytest
 import yaml
 
 PARTS = {"README.txt", "profile.yaml", "versions.txt", "inventory.json", "firmware.txt", "storage.txt", "network.txt",
-         "status.json", "failed-units.txt", "events.jsonl", "kernel.log", "kernel-previous-boot.log", "services.log"}
+         "status.json", "failed-units.txt", "events.jsonl", "kernel.log", "kernel-previous-boot.log", "services.log",
+         "updates.log", "qemu.log"}
 STORED = {
     "ca/backup/password": "{}\n", "ca/backup.local/password": "{}",
     "ca/backup/credentials": "AWS_SECRET_ACCESS_KEY={}\n",
@@ -91,3 +92,17 @@ def test_it_replaces_no_file_and_needs_root(node, tmp_path):
     assert node("report", tmp_path / "mine").returncode == 3 and (tmp_path / "mine").read_text() == "mine"
     assert "as root" in node("report", "/run/r.tar.gz", user=65534).stderr
     assert not subprocess.check_output(["find", tmp_path / "run", "-name", "*report*"])
+
+
+def test_ordinary_words_stay_although_a_setting_has_them(node, tmp_path):
+    profile, message = node.state / "profile.yaml", "warning: paperless is running in /var/lib/richtfest on localhost"
+    settings = {"health": "running", "variables": {"LEVEL": "warning", "DB_HOST": "localhost", "DB_USER": "richtfest",
+                                                   "DB_PASSWORD": "paperless"}}
+    guests = [{"name": "paperless", "recipe": "containers", "settings": settings}]
+    profile.write_text(yaml.safe_dump(yaml.safe_load(profile.read_text()) | {"guests": guests}))
+    (node.state / "events.jsonl").write_text(message)
+    node("report", tmp_path / "r.tar.gz")
+    files = contents(tmp_path / "r.tar.gz")
+    (guest,) = yaml.safe_load(files["profile.yaml"])["guests"]
+    assert files["events.jsonl"] == message and guest["name"] == "paperless"
+    assert set(guest["settings"]["variables"].values()) == {"(hidden)"}

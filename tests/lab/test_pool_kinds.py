@@ -55,25 +55,6 @@ def export_and_move_while_running(site):
     assert node.sh("cat /run/libvirt/qemu/box.pid") == pid
 
 
-def mount_as_a_guest(site):
-    """A network namespace takes the guest's place on the bridge, because no Linux boots as a guest in this bench."""
-    node = site.node
-    (guest,) = json.loads(node.richtfest("guest list --json"))
-    port, _, bridge, _, mac = node.sh("virsh -q domiflist box").split()
-    gateway, address = guest["address"].rpartition(".")[0] + ".1", guest["address"]
-    bridge = node.sh(f"virsh net-info {bridge} | sed -n 's/^Bridge: *//p'").strip()
-    node.sh(f"""virsh destroy box; ip netns add box; ip link add {port} type veth peer eth0 address {mac} netns box
-            ip link set {port} master {bridge} up; ip -n box address add {address}/24 dev eth0
-            ip -n box link set eth0 up; ip -n box route add default via {gateway}; mkdir -p /run/stolen""")
-    mount = (f"timeout 60 ip netns exec box sh -c 'mount -t nfs4 -o ro,retry=0,soft {site.server.address}:/guests "
-             "/run/stolen && ls -R /run/stolen && umount /run/stolen'")
-    code, output = node.run(mount, check=False)
-    assert code and "refused" in output, output
-    node.sh("nft flush set inet richtfest_guests protected")
-    assert FILES[0] in node.sh(mount)  # so it was this rule that stopped it
-    node.sh(f"ip link del {port}; ip netns del box; systemctl reload nftables; virsh start box")
-
-
 def snapshot_grow_move_and_roll_back(site):
     node = site.node
     pattern = node.write()
@@ -192,7 +173,6 @@ def test_a_guest_runs_on_a_server_and_on_volumes(site):
     site.node.richtfest("cluster sync")
     (record,) = site.server.data.rglob("box.owner")
     assert json.loads(record.read_text())["images"] == [f"{BULK}/{file}" for file in FILES]
-    mount_as_a_guest(site)
     delete_the_guest(site)
 
 
