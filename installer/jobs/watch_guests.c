@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/export_pause.h"
 #include "postinstall/monitor/load.h"
+#include "postinstall/network/protected.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/office/vpn_users.h"
@@ -111,6 +112,8 @@ int rf_watch_guests(rf_error **err)
     rf_pool_record_zfs(node.profile);
     rf_pool_upkeep(node.model);
     rf_answers_expire(node.model);
+    if (alone)
+        rf_protected_refresh(node.model);
     rf_autojson json_t *news = NULL;
     const int judged = rf_watch_judge(node.model, alone, &news, err);
     if (judged <= 0)

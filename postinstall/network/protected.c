@@ -5,12 +5,14 @@
 #include "base/core/file.h"
 #include "base/core/ip.h"
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "base/http/fetch.h"
 #include "postinstall/network/sources.h"
 #include "profiles/schema/patterns_backup.h"
 #include "profiles/values/storage_names.h"
 
 #include <arpa/inet.h>
+#include <glob.h>
 #include <netdb.h>
 #include <string.h>
 
@@ -125,8 +127,11 @@ void rf_protected_set(char **text, const rf_profile *profile)
     rf_append(text, "    }\n\n");
 }
 
-bool rf_protected_has_names(const rf_profile *profile)
+bool rf_protected_may_change(const rf_profile *profile)
 {
+    for (size_t i = 0; i < profile->storage.pools_count; i++)
+        if (profile->storage.pools[i].kind == RF_POOL_NFS || profile->storage.pools[i].kind == RF_POOL_ISCSI)
+            return true;
     rf_autojson json_t *hosts = services(profile);
     const char *host;
     json_t *ports;
@@ -151,7 +156,7 @@ static bool append_resolved(struct rf_step_env *env, char **commands, const char
     RF_CLEANUP(free_addresses) struct addrinfo *found = NULL;
     const int failure = getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
     if (failure)
-        rf_step_note(env, "warning: cannot resolve %s (%s), so guests are kept only from its last known addresses",
+        rf_step_note(env, "warning: cannot resolve %s (%s), so guests are kept only from addresses that it had before",
                      host, gai_strerror(failure));
     for (const struct addrinfo *one = found; one; one = one->ai_next) {
         char address[INET_ADDRSTRLEN];
@@ -172,6 +177,41 @@ static void keep_former(char **commands, const char *path)
     for (char *rest = former, *line; (line = strsep(&rest, "\n"));)
         if (*line && !strstr(*commands ?: "", line))
             rf_append(commands, "%s\n", line);
+}
+
+static void append_connected(char **commands, const char *address, unsigned long port)
+{
+    if (rf_ip_family(address) == RF_IPV4)
+        rf_append(commands, "add element inet richtfest_guests " RF_PROTECTED_SET " { %s . %lu }\n", address, port);
+}
+
+/* A pool stays with its former server until the next boot, whatever the profile or DNS says now. */
+static void append_mounts(char **commands, const rf_node_model *model)
+{
+    rf_autofree char *path = rf_node_path(model, "/proc/self/mounts"), *mounts = NULL;
+    rf_read_file(path, FILE_MAX, &mounts, NULL, NULL);
+    for (char *rest = mounts, *line; (line = strsep(&rest, "\n"));) {
+        const char *address = strstr(line, ",addr="), *port = strstr(line, ",port=");
+        if (!address || !strstr(line, " " RF_POOLS_DIR "/") || !strstr(line, " nfs4 "))
+            continue;
+        address += strlen(",addr=");
+        rf_autofree char *host = rf_format("%.*s", (int)strcspn(address, ", "), address);
+        append_connected(commands, host, (port ? strtoul(port + strlen(",port="), NULL, 10) : 0) ?: RF_NFS_PORT);
+    }
+}
+
+static void append_sessions(char **commands, const rf_node_model *model)
+{
+    rf_autofree char *pattern = rf_node_path(model, "/sys/class/iscsi_connection/*");
+    RF_CLEANUP(globfree) glob_t found = {0};
+    glob(pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        rf_autofree char *address_file = rf_format("%s/address", found.gl_pathv[i]),
+                         *address = rf_read_line(address_file);
+        rf_autofree char *port_file = rf_format("%s/port", found.gl_pathv[i]), *port = rf_read_line(port_file);
+        if (address && port)
+            append_connected(commands, address, strtoul(port, NULL, 10));
+    }
 }
 
 static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -195,11 +235,21 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
     rf_autofree char *fixed = fixed_elements(model->profile);
     if (fixed)
         rf_append(&script, "add element inet richtfest_guests " RF_PROTECTED_SET " { %s }\n", fixed);
+    append_mounts(&commands, model);
+    append_sessions(&commands, model);
     rf_append(&script, "%s", commands ?: "");
     rf_autoresult struct rf_result result = {0};
     const struct rf_command command = {
         .argv = RF_ARGV("nft", "-f", "-"), .input = script, .input_size = strlen(script)};
     return rf_run(env->runner, &command, &result, err);
+}
+
+void rf_protected_refresh(const rf_node_model *model)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autoevents rf_events *unreported = rf_events_new(NULL); /* whatever uses the server raises the alert */
+    if (rf_protected_may_change(model->profile))
+        apply(&(struct rf_step_env){.runner = runner, .events = unreported}, model, NULL);
 }
 
 /* No probe: DNS may answer differently each time. */

@@ -19,8 +19,11 @@
 /* Appends the set's definition to an nftables text. Pure. */
 void rf_protected_set(char **text, const rf_profile *profile);
 
-/* Whether a protected service has a host name. Pure. */
-bool rf_protected_has_names(const rf_profile *profile);
+/* Whether a protected service has a host name, or a connection that outlasts a change of the profile. Pure. */
+bool rf_protected_may_change(const rf_profile *profile);
 
 /* Puts the current addresses of those names into the set and the file. Argument: rf_node_model. */
 extern const struct rf_step_ops rf_step_protected;
+
+/* The same between runs, because a server may get another address at any time. */
+void rf_protected_refresh(const rf_node_model *model);

@@ -128,7 +128,7 @@ void rf_upkeep_plan_add(const rf_node_model *model, const json_t *facts, rf_plan
     if (json_is_true(json_object_get(known, "custom_rules")))
         add(plan, &rf_step_custom_rules, model, LANE_CUSTOM_RULES, true,
             "Check the custom firewall rules in " RF_RULESETS_DIR);
-    if ((rf_protected_has_names(model->profile) || json_object_get(known, "protected")) &&
+    if ((rf_protected_may_change(model->profile) || json_object_get(known, "protected")) &&
         has_step(plan, &rf_step_isolation))
         add(plan, &rf_step_protected, model, LANE_PROTECTED, true, "Resolve the servers that guests must not reach");
 }

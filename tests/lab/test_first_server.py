@@ -1,18 +1,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A whole machine with four equal disks: a refused installation and its report, a power cut, and a point release."""
+"""A whole machine with four equal disks: a refused installation and its report, a power cut, a point release,
+and a guest that tries the export of a pool."""
 
 import base64
 import dataclasses
 import io
 import json
+import os
 import shlex
+import subprocess
 import tarfile
 import time
+import types
 
 import pytest
 import yaml
 
+from richtfest_lab.benches.container import ip
 from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.network.httpd import GUEST_SEES
+from richtfest_lab.network.relay import relay
+from richtfest_lab.network.storage import Nfs
 from richtfest_lab.nodes import kept, small
 from richtfest_lab.nodes.container_node import STATE, publish_command
 from richtfest_lab.nodes.node import Node
@@ -21,14 +29,33 @@ from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = pytest.mark.long
 TOKEN = "c2VjcmV0LXRva2Vu"
+# A network namespace on the guests' bridge: it has a guest's path to the NAS, and the kernel's NFS client.
+GUEST = """ip netns add guest; ip link add vnet9 type veth peer eth0 netns guest
+ip link set vnet9 master virbr-guests up; ip -n guest address add 10.20.0.99/24 dev eth0; ip -n guest link set eth0 up
+ip -n guest route add default via 10.20.0.1; mkdir /run/stolen"""
 
 
-def profile(site, key, **more):
+@pytest.fixture
+def nas():
+    """The port of this host that leads to an NFS server."""
+    name = f"rfnas{os.getpid()}"
+    network = types.SimpleNamespace(namespace=f"/run/netns/{name}", run=lambda *argv: subprocess.check_output(
+        ["ip", "netns", "exec", name, *argv], text=True))
+    ip("netns", "add", name)
+    try:
+        network.run("sh", "-ec", "ip link set lo up; ip link add lan up type bridge")
+        with Nfs(network).start() as server, relay(name, server.address, server.port) as port:
+            yield port
+    finally:
+        ip("netns", "delete", name)
+
+
+def profile(site, key, pools=(), **more):
     return yaml.safe_dump({
         "richtfest": 1,
         "node": {"id": "n1", "hostname": "n1.test.example", "reserve": {"memory": "1 GiB"},
                  "admins": [{"name": "jiku", "ssh_keys": [key.public]}]},
-        "storage": {"level": "raid1", "pools": [{"name": "fast", "kind": "xfs", "level": "raid1"}]},
+        "storage": {"level": "raid1", "pools": [{"name": "fast", "kind": "xfs", "level": "raid1"}, *pools]},
         "report": {"url": site.url(f"/report?token={TOKEN}")}, **more}, sort_keys=False)
 
 
@@ -70,10 +97,27 @@ def install_a_point_release_at_night(node, site, key):
         node.sh("systemctl start richtfest-update.service")
         assert node.shell.status()["updates"]["pending"] == pending
         assert node.sh("dpkg-query -Wf '${Version}' demo") == version
-    assert len(json.loads(node.sh("richtfest root list --json"))["roots"]) > 2
+    roots = json.loads(node.sh("richtfest root list --json"))["roots"]
+    assert [root["how"] for root in roots] == ["installed", "snapshot"]
 
 
-def test_four_equal_disks_from_a_refusal_to_a_point_release(lab, built_iso, program, site, key):
+def mount_the_export_as_a_guest(node, site, key, port):
+    pool = {"name": "nas", "kind": "nfs", "server": f"{GUEST_SEES}:{port}", "path": "/guests"}
+    node.put("/run/nas.yaml", profile(site, key, [pool]))
+    node.richtfest("apply /run/nas.yaml")
+    node.sh(f"touch /var/lib/libvirt/pools/nas/images/neighbour; {GUEST}")
+    mount = (f"timeout 60 ip netns exec guest sh -c 'mount -t nfs4 -o ro,retry=0,soft,timeo=50,retrans=1,port={port} "
+             f"{GUEST_SEES}:/guests /run/stolen && ls -R /run/stolen'")
+    code, output = node.run(mount, check=False)
+    assert code and "neighbour" not in output, output
+    node.sh("nft flush set inet richtfest_guests protected")
+    assert "neighbour" in node.sh(mount)  # so it was this rule that stopped it
+    node.put(f"{STATE}/profile.yaml", profile(site, key, [pool | {"server": "192.0.2.1"}]))
+    node.sh("systemctl start richtfest-watch.service")
+    assert f"{GUEST_SEES} . {port}" in node.sh("nft list set inet richtfest_guests protected")  # it is still mounted
+
+
+def test_four_equal_disks_from_a_refusal_to_a_point_release(lab, built_iso, program, site, key, nas):
     site.pages[kept.PAGE] = profile(site, key, requires={"cores": 64})
     site.start()
     iso = Iso(built_iso, lab.path("node.iso"), program).profile_url(site.url(f"{kept.PAGE}?token={TOKEN}"))
@@ -92,3 +136,4 @@ def test_four_equal_disks_from_a_refusal_to_a_point_release(lab, built_iso, prog
     files = report(node.sh("richtfest report - 2>/dev/null | base64"))
     assert json.loads(files["status.json"])["updates"]["installed"] == ["demo"]
     assert "Install updates" in files["services.log"] and node.shell.password not in str(files)
+    mount_the_export_as_a_guest(node, site, key, nas)

@@ -98,9 +98,9 @@ static void the_tang_server_is_protected_by_address_or_by_name(void **state)
     fixture.profile->storage.encryption.tang.url = (char *)"http://203.0.113.9:8000/tang";
     rf_autofree char *text = rf_isolation_text(fixture.model);
     assert_non_null(strstr(text, "elements = { 203.0.113.9 . 8000 }"));
-    assert_false(rf_protected_has_names(fixture.profile));
+    assert_false(rf_protected_may_change(fixture.profile));
     fixture.profile->storage.encryption.tang.url = (char *)"https://localhost";
-    assert_true(rf_protected_has_names(fixture.profile));
+    assert_true(rf_protected_may_change(fixture.profile));
     assert_int_equal(rf_step_protected.apply(&fixture.env, fixture.model, NULL), 0);
     rf_autofree char *path = rf_format("%s" RF_PROTECTED_FILE, fixture.root), *resolved = rf_read_line(path);
     assert_non_null(strstr(resolved, "richtfest_guests protected { 127.0.0.1 . 443"));
