@@ -63,14 +63,16 @@ static json_t *cockpit_url(const char *host)
     return json_sprintf("https://%s:9090", host);
 }
 
-/* The VPN does not carry the node's public address, so `from: [vpn]` needs the address inside the tunnel. */
+/* The VPN does not carry the node's public address, so `from: [vpn]` needs the address inside the tunnel. So does an
+ * office server, whose hostname leads to its LAN address. */
 static json_t *access_facts(const rf_profile *profile, bool front)
 {
     const struct rf_sources *ssh = &profile->access.ssh.from, *cockpit = &profile->access.cockpit.from;
     const struct rf_subnet subnet = rf_subnet_read(profile->access.vpn.subnet);
     rf_autofree char *in_vpn = rf_subnet_node(&subnet);
     const char *hostname = profile->node.hostname;
-    const bool direct = admits_hostname(cockpit), by_vpn = front && rf_sources_have(cockpit, RF_SOURCE_VPN);
+    const bool office = !cockpit->count && profile->network.bridges_count && profile->access.vpn.peers_count;
+    const bool direct = admits_hostname(cockpit), by_vpn = front && (office || rf_sources_have(cockpit, RF_SOURCE_VPN));
     const char *web_host = direct ? hostname : by_vpn ? in_vpn : "localhost";
     const char *ssh_host = !admits_hostname(ssh) && rf_sources_have(ssh, RF_SOURCE_VPN) ? in_vpn : hostname;
     return json_pack("{s:s,s:o,s:o,s:o?,s:b,s:o}", "ssh_host", ssh_host, "ssh_from", strings(ssh->items, ssh->count),

@@ -58,8 +58,8 @@ static void add_published(xmlNode *dns, const rf_node_model *model)
             add_name(dns, node, model->guests[i].published);
 }
 
-/* A public address works as without the VPN. The address in the guest subnet also works behind NAT, but every cluster
- * member has it. */
+/* A public address works as without the VPN, and an office's PCs need the private one. The address in the guest subnet
+ * also works behind NAT, but every cluster member has it. */
 static char *reachable_address(const rf_node_model *model)
 {
     const rf_profile *profile = model->profile;
@@ -67,7 +67,8 @@ static char *reachable_address(const rf_node_model *model)
     const char *own = profile->network.uplink.address;
     if (rf_ip_family(own) != RF_IPV4)
         own = member ? member->endpoint : NULL;
-    if (rf_ip_family(own) == RF_IPV4 && (rf_ip_is_public(own) || !rf_node_vpn(model)))
+    if (rf_ip_family(own) == RF_IPV4 &&
+        (rf_ip_is_public(own) || !rf_node_vpn(model) || model->profile->network.bridges_count))
         return rf_format("%.*s", (int)strcspn(own, "/"), own);
     return rf_subnet_node(&model->subnet);
 }
