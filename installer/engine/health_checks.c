@@ -258,7 +258,9 @@ CHECK(update_held)
     rf_autofree char *names = rf_update_names(held);
     if (is_true(item, "automatic") && *names && !is_true(item, "installing") && !rf_json_string(item, "error") &&
         !rf_json_string(item, "postponed"))
-        finding->message = rf_format("updates are held back: %s; try 'sudo apt upgrade'", names);
+        finding->message = rf_format("updates are held back: %s; unless they are on hold, 'sudo apt upgrade' installs "
+                                     "them, also those that are not from Debian",
+                                     names);
 }
 
 CHECK(update_paused)

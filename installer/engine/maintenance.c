@@ -133,15 +133,28 @@ static json_t *difference(const json_t *names, const json_t *others)
     return rest;
 }
 
+static int refresh(struct rf_maintenance *run, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    json_object_del(run->record, "check_error");
+    if (rf_packages_refresh(run->env.runner, &error) == 0)
+        return 0;
+    rf_autofree char *why = rf_error_text(error);
+    json_object_set_new(run->record, "check_error", json_string(why) ?: json_string("apt failed"));
+    return rf_fail(err, rf_error_code(error), "%s", why);
+}
+
 /* What an update has not met yet is not held back. */
 int rf_maintenance_check(struct rf_maintenance *run, rf_error **err)
 {
     autopending struct pending pending = {0};
     rf_autojson json_t *held = difference(json_object_get(run->record, "pending"), json_object_get(run->record, "new"));
     json_object_set_new(run->record, "checked", json_integer(time(NULL)));
-    if (rf_packages_refresh(run->env.runner, err) < 0 || list_pending(run, &pending, err) < 0)
+    const int refreshed = refresh(run, err);
+    if (list_pending(run, &pending, refreshed < 0 ? NULL : err) < 0) /* the other archives may have answered */
         return -1;
-    return json_object_set_new(run->record, "new", difference(json_object_get(run->record, "pending"), held));
+    json_object_set_new(run->record, "new", difference(json_object_get(run->record, "pending"), held));
+    return refreshed;
 }
 
 static int install(struct rf_maintenance *run, bool stack, rf_error **err)
@@ -151,8 +164,7 @@ static int install(struct rf_maintenance *run, bool stack, rf_error **err)
     if (rf_packages_install(run->env.runner, stack, err) < 0 || list_pending(run, &after, err) < 0)
         return -1;
     json_object_set_new(run->record, "installed", difference(before, json_object_get(run->record, "pending")));
-    if (rf_microcode_note("", json_object_get(run->record, "installed"), err) < 0 ||
-        rf_restart_exposed("", run->env.runner, err) < 0 || rf_packages_compile_modules(run->env.runner, err) < 0)
+    if (rf_restart_exposed("", run->env.runner, err) < 0 || rf_packages_compile_modules(run->env.runner, err) < 0)
         return -1;
     if (command(run, RF_ARGV("richtfest", "verify-boot"), NULL, NULL) < 0)
         without_lock(run, RF_ARGV("richtfest", "verify-boot", "--repair"), NULL); /* a missing disk has its own alert */
@@ -203,7 +215,7 @@ int rf_maintenance_update(struct rf_maintenance *run, rf_error **err)
     if (check_roots(run, err) < 0)
         return -1;
     umask(022); /* maintainer scripts rely on it */
-    if (repair(run, err) < 0 || rf_packages_refresh(run->env.runner, err) < 0 || list_pending(run, &pending, err) < 0)
+    if (repair(run, err) < 0 || refresh(run, err) < 0 || list_pending(run, &pending, err) < 0)
         return -1;
     if (!unfinished(run))
         json_object_del(run->record, "unfinished");

@@ -158,7 +158,8 @@ static json_t *details_of(const struct rf_fleet_node *node, const json_t *status
     json_t *details =
         json_pack("{s:o,s:o,s:o,s:o,s:o,s:b,s:o,s:o,s:o,s:o,s:o}", "release", name_at(status, "node.version"), "built",
                   name_at(status, "node.built"), "backup", oldest_success(status, "backup@(/*|-node)"), "restore_test",
-                  oldest_success(status, "backup-test/*"), "updates_pending", number_at(status, "updates.pending"),
+                  oldest_success(status, "backup-test/*"), "updates_pending",
+                  rf_report_value(status, "updates.check_error") ? json_null() : number_at(status, "updates.pending"),
                   "reboot_required", json_array_size(rf_report_value(status, "updates.reboot_required")) > 0, "free",
                   number_at(space_of(status), "free"), "size", number_at(space_of(status), "size"), "drift",
                   drift_of(node, status), "admins", admins_of(status), "guests", guests_of(status));

@@ -2,12 +2,17 @@
 #include "postinstall/update/packages.h"
 
 #include "base/core/config_file.h"
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/core/printable.h"
 
 #include <regex.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#define DPKG_LOG "/var/log/unattended-upgrades/unattended-upgrades-dpkg.log"
+#define LOG_MAX (64 << 20)
 #define WITHOUT_STACK RF_RUN_DIR "/apt-without-stack.conf"
 
 enum { QUERY_SECONDS = 900, INSTALL_SECONDS = 3 * 3600 };
@@ -100,13 +105,27 @@ static int write_blacklist(bool stack, rf_error **err)
     return rf_config_file_set("", WITHOUT_STACK, text, 0644, err);
 }
 
+/* The first error after `offset`, ending in "; "; or NULL. unattended-upgrade itself prints nothing. */
+static char *dpkg_error(size_t offset)
+{
+    rf_autofree char *log = NULL;
+    size_t size = 0;
+    const char *line = rf_read_file(DPKG_LOG, LOG_MAX, &log, &size, NULL) == 0 && offset < size
+                           ? strstr(log + offset, "dpkg: error")
+                           : NULL;
+    return line ? rf_printable(rf_format("%.*s; ", (int)strcspn(line, "(\r\n"), line)) : NULL;
+}
+
 int rf_packages_install(rf_runner *runner, bool stack, rf_error **err)
 {
     rf_autoresult struct rf_result result = {0};
     const char *const *argv = RF_ARGV("env", "APT_CONFIG=" WITHOUT_STACK, "unattended-upgrade");
-    if (write_blacklist(stack, err) < 0 || run(runner, argv, INSTALL_SECONDS, &result, err) < 0)
-        return rf_wrap(err, "cannot install the updates (log: /var/log/unattended-upgrades)");
-    return 0;
+    struct stat log = {0};
+    stat(DPKG_LOG, &log);
+    if (write_blacklist(stack, err) == 0 && run(runner, argv, INSTALL_SECONDS, &result, err) == 0)
+        return 0;
+    rf_autofree char *cause = dpkg_error((size_t)log.st_size);
+    return rf_wrap(err, "cannot install the updates (%slog: /var/log/unattended-upgrades)", cause ?: "");
 }
 
 json_t *rf_packages_installable(rf_runner *runner, const json_t *names, rf_error **err)

@@ -154,6 +154,8 @@ char *rf_update_status_text(const json_t *status)
         rf_append(&text, "Automatic updates are paused after a rollback; 'sudo richtfest update' resumes them.\n");
     if (error)
         rf_append(&text, "The last update failed: %s\n", error);
+    else if (rf_json_string(status, "check_error"))
+        rf_append(&text, "Pending updates may be missing here: %s\n", rf_json_string(status, "check_error"));
     if (postponed)
         rf_append(&text, "Maintenance is postponed: %s\n", postponed);
     append_cluster(&text, status);

@@ -14,6 +14,7 @@
  *   error, postponed      why the last run failed, or has to wait
  *   installed, pending    package names
  *   checked, new          the last check for updates, and the pending packages that no run has tried yet
+ *   check_error           why the package lists are incomplete, and so may be `pending`
  *   deferred              those pending packages that wait for the window because they restart the cluster stack
  *   deferred_since        since when there are any
  *   snapshot              the boot environment taken before the last changes

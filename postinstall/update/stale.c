@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/update/stale.h"
 
-#include "base/core/config_file.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
@@ -9,7 +8,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define MICROCODE RF_RUN_DIR "/microcode-updated"
+#define MICROCODE RF_RUN_DIR "/microcode-updated" /* from a hook in apt.conf.d/90richtfest-updates */
 
 enum { CGROUP_MAX = 1 << 16, ARGUMENTS_MAX = 1 << 20 };
 
@@ -92,14 +91,6 @@ json_t *rf_outdated_guests(const char *root)
 {
     rf_autojson json_t *names = stale_names(root, guest_of);
     return append_keys(json_array(), names);
-}
-
-int rf_microcode_note(const char *root, const json_t *installed, rf_error **err)
-{
-    for (size_t i = 0; i < json_array_size(installed); i++)
-        if (strstr(json_string_value(json_array_get(installed, i)), "-microcode"))
-            return rf_config_file_set(root, MICROCODE, "", 0600, err);
-    return 0;
 }
 
 int rf_restart_exposed(const char *root, rf_runner *runner, rf_error **err)

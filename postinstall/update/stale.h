@@ -14,6 +14,3 @@ int rf_restart_exposed(const char *root, rf_runner *runner, rf_error **err);
 
 /* The names of the guests whose QEMU, or one of its libraries, has been replaced. The caller owns the array. */
 json_t *rf_outdated_guests(const char *root);
-
-/* Makes new CPU microcode among these packages a reason to reboot, because only the initrd loads it. */
-int rf_microcode_note(const char *root, const json_t *installed, rf_error **err);

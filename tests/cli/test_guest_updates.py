@@ -158,7 +158,9 @@ def test_guests_get_debians_security_updates():
     assert (TREE / program).stat().st_mode & stat.S_IXUSR
     conf = (TREE / "etc/apt/apt.conf.d/90richtfest-updates").read_text()
     assert "#clear Unattended-Upgrade::Origins-Pattern;" in conf and 'Automatic-Reboot "false"' in conf
-    assert re.findall(r"origin=[^\"]*", conf) == ["origin=Debian,label=Debian-Security", "origin=Debian,label=Debian"]
+    assert re.findall(r"origin=[^\"]*", conf) == [
+        "origin=Debian,label=Debian-Security", "origin=Debian,label=Debian,codename=${distro_codename}",
+        "origin=Debian,label=Debian,codename=${distro_codename}-updates"]
 
 
 def test_status_says_it_where_it_says_that_a_guest_is_configured(night, tmp_path, monkeypatch):
@@ -188,4 +190,4 @@ def test_an_earlier_image_gets_point_releases_unless_its_origins_were_edited(nig
         conf.write_text(text)
         run()
         run()
-        assert conf.read_text().count('"origin=Debian,label=Debian";') == count
+        assert conf.read_text().count('label=Debian,codename=${distro_codename}";') == count

@@ -102,6 +102,29 @@ def test_security_updates_and_point_releases_are_installed_after_one_snapshot(no
 
 
 @pytest.mark.core
+def test_a_failed_check_is_shown_and_another_debian_release_is_not_installed(node):
+    node.run("env", "CODENAME=sid", *publish_command("other", "9", security=False))
+    node.run("mv", "/srv/security", "/srv/away")
+    node.configure("updates: {automatic: false}")
+    update(node, "--unattended")
+    node.run("mv", "/srv/away", "/srv/security")
+    assert "Pending updates may be missing" in node.finish("status")[1]
+    node.run("rm", "-r", "/var/lib/apt/lists")
+    assert update(node).returncode == 0 and version(node, "other") != "9"
+    assert "check_error" not in node.json("status")["updates"]
+    node.run(*publish_command("other", version(node, "other"), security=False))
+    node.run("rm", "-r", "/var/lib/apt/lists")
+
+
+@pytest.mark.core
+def test_new_microcode_needs_a_reboot_whoever_installs_it(node):
+    node.run(*publish_command("demo-microcode", "1"))
+    node.run("apt-get", "-y", "install", "/srv/security/demo-microcode.deb", check=False)  # it has no boot loader
+    assert "the CPU microcode" in node.json("status")["updates"]["reboot_required"]
+    node.run("rm", "/run/richtfest/microcode-updated")
+
+
+@pytest.mark.core
 def test_a_running_cluster_stack_is_left_alone_by_the_nightly_update_and_by_apt(node):
     """Only the stack's marker is set here; test_maintenance.py has the real one."""
     node.run(*publish_command("corosync-demo", "1"))
@@ -162,6 +185,7 @@ def test_a_failed_update_names_its_snapshot_and_is_completed_later(node):
     node.run(*publish_command("demo", "4", "test -e /run/repaired"))
     done = update(node, "--reboot")
     assert done.returncode == 3 and "root rollback 7" in done.stdout and not node.follow_reboot()
+    assert "error processing package demo" in done.stdout
     node.path("/run/repaired").touch()
     done = update(node)
     assert done.returncode == 0 and len(snapshots(node)) == 1, done.stdout

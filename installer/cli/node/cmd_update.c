@@ -140,7 +140,8 @@ static int work_and_report(const struct options *options, struct rf_maintenance 
 
 static int check(struct rf_maintenance *run, bool json, rf_error **err)
 {
-    if (rf_maintenance_check(run, err) < 0 || rf_update_record_save("", run->record, err) < 0)
+    const int checked = rf_maintenance_check(run, err);
+    if (rf_update_record_save("", run->record, checked < 0 ? NULL : err) < 0 || checked < 0)
         return -1;
     const json_t *pending = json_object_get(run->record, "pending");
     if (json)
@@ -177,7 +178,7 @@ static int maintain(const struct options *options, rf_error **err)
         return check(&run, options->json, err);
     rf_update_begin(start, record);
     if (!rf_update_wanted(start, record) && rf_update_check_wanted(start, record))
-        rf_maintenance_check(&run, NULL); /* a node may have no archive; the update itself reports that */
+        rf_maintenance_check(&run, NULL); /* no alert, since a node may have no archive; `status` shows it */
     const bool reboot = rf_update_reboot_wanted(start, record);
     if (!rf_update_wanted(start, record) && !reboot && !rf_report_spool_count(RF_UPDATE_SPOOL, NULL)) {
         pass_turn(options, &run);

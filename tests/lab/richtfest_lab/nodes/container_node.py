@@ -46,6 +46,7 @@ for file in *.deb; do
 done >Packages
 printf 'Origin: Debian\\nLabel: %s\\nSuite: %s\\nDate: %s\\nSHA256:\\n %s %s Packages\\n' "$2" "$1" "$(date -Ru)" \\
     "$(sha256sum <Packages | cut -c-64)" "$(stat -c %s Packages)" >Release
+[ $1 = security ] || sed -i "1i Codename: ${CODENAME:-$(. /etc/os-release; echo $VERSION_CODENAME)}" Release
 """
 NO_APT_SOURCES = ("sh", "-c", "rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*")
 PACKAGE = """
