@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #define VARIABLES "/var/lib/libvirt/qemu/nvram/" /* where libvirt has them, too */
 
@@ -15,7 +16,7 @@
 #define MICROSOFT "77fa9abd-0359-4d32-bd60-28f4e78f784b"                   /* the owner's GUID */
 #define KEK_2023 "KEK 2K CA 2023"                                          /* in that certificate's subject */
 
-enum { VARIABLES_MAX = 256 << 20 }; /* with their snapshots */
+enum { VARIABLES_MAX = 16 << 20 };
 
 /* Debian's package ovmf. With a TPM: Secure Boot by Microsoft's keys. */
 static const struct {
@@ -116,9 +117,18 @@ bool rf_uefi_keys_outdated(const struct rf_node_guest *guest)
 {
     if (!guest->recipe->uefi || !guest->recipe->tpm)
         return false;
-    rf_autofree char *path = present_path(guest), *data = NULL;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autofd int memory = memfd_create("variables", MFD_CLOEXEC);
+    rf_autofree char *path = present_path(guest), *active = rf_format("/proc/%d/fd/%d", (int)getpid(), memory);
+    rf_autofree char *data = NULL;
     size_t size = 0;
-    return rf_read_file(path, VARIABLES_MAX, &data, &size, NULL) == 0 &&
+    /* The file's snapshots may have the certificate although the guest does not. */
+    return rf_exists(path) &&
+           rf_run_argv(runner,
+                       RF_ARGV("qemu-img", "convert", "-U", "-f", rf_uefi_raw(guest) ? "raw" : "qcow2", "-O", "raw",
+                               path, active),
+                       NULL) == 0 &&
+           rf_read_file(active, VARIABLES_MAX, &data, &size, NULL) == 0 &&
            !memmem(data, size, KEK_2023, strlen(KEK_2023));
 }
 

@@ -247,6 +247,10 @@ def test_new_guests_trust_the_certificates_of_2023_and_older_ones_on_request(nod
     assert "earlier" in node.run("qemu-img", "snapshot", "-l", variables).stdout
     node.virsh("start", "box")
     assert certificates() == wanted and "guest/box/secure-boot" not in node.json("alerts", "list")
+    assert "nothing to do" in richtfest(node, "guest", "enroll-keys", "box")
+    node.virsh("destroy", "box")
+    node.run("sh", "-ec", f"qemu-img snapshot -c later {variables}; qemu-img snapshot -a earlier {variables}")
+    assert "guest/box/secure-boot" in node.json("alerts", "list")
 
 
 @pytest.mark.long

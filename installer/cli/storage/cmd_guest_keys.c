@@ -48,6 +48,10 @@ static int enroll(const char *name, const struct options *options, rf_error **er
     if (!guest)
         return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests",
                        name);
+    if (guest->recipe->tpm && rf_guest_require_here(guest, NULL) == 0 && !rf_uefi_keys_outdated(guest)) {
+        rf_guest_result(node.profile, "enroll-keys", name, "nothing to do: no certificate is missing", options->json);
+        return 0;
+    }
     if (admit(guest, options->yes, err) < 0 || rf_uefi_enroll_keys(runner, guest, err) < 0)
         return -1;
     rf_autofree char *message =
