@@ -199,8 +199,7 @@ static int find_disks(struct rf_appliance *appliance, const char *const *files, 
     for (; *files; files++)
         if (add_file(appliance, *files, err) < 0)
             return -1;
-    rf_appliance_note_missing_images(appliance);
-    return 0;
+    return appliance->pve.keys ? rf_appliance_match_images(appliance, err) : 0;
 }
 
 int rf_appliance_open(struct rf_appliance *appliance, const char *const *files, rf_error **err)

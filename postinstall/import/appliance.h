@@ -30,7 +30,9 @@ struct rf_disk_source *rf_appliance_next_disk(struct rf_appliance *appliance, rf
 
 /* For a configuration among disk images: returns 1 if the file is one, and then takes its hardware; else 0 or -1. */
 int rf_appliance_take_configuration(struct rf_appliance *appliance, const struct rf_disk_source *file, rf_error **err);
-void rf_appliance_note_missing_images(struct rf_appliance *appliance);
+
+/* Then orders the images as that configuration does, by their names, and leaves out UEFI variables and TPM state. */
+int rf_appliance_match_images(struct rf_appliance *appliance, rf_error **err);
 
 /* Verifies the manifest, and calls rf_disk_source_check for each disk with a path. The others have the OVF's size. */
 int rf_appliance_check(rf_runner *runner, struct rf_appliance *appliance, rf_error **err);

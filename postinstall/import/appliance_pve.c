@@ -119,10 +119,55 @@ int rf_appliance_take_configuration(struct rf_appliance *appliance, const struct
     return !text ? 0 : rf_pve_config_parse(text, &appliance->pve, &appliance->ovf, err) < 0 ? -1 : 1;
 }
 
-void rf_appliance_note_missing_images(struct rf_appliance *appliance)
+/* Images with other names keep their order, after the known ones. */
+static size_t rank_of(const struct rf_pve_config *config, const struct rf_disk_source *disk)
 {
+    const char *drive = rf_pve_drive_of(config, disk->name) ?: "";
+    size_t rank = 0;
+    while (rank < json_array_size(config->disks) &&
+           strcmp(json_string_value(json_array_get(config->disks, rank)), drive) != 0)
+        rank++;
+    return rank;
+}
+
+static void drop_firmware_images(struct rf_appliance *appliance)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < appliance->count; i++) {
+        struct rf_disk_source disk = appliance->disks[i];
+        appliance->disks[i] = (struct rf_disk_source){0};
+        if (is_firmware(rf_pve_drive_of(&appliance->pve, disk.name) ?: ""))
+            rf_disk_source_clear(&disk);
+        else
+            appliance->disks[kept++] = disk;
+    }
+    appliance->count = kept;
+}
+
+/* Not if the boot disk has another name, because the given order then says which one it is. */
+static void sort_images(struct rf_appliance *appliance)
+{
+    struct rf_disk_source *disks = appliance->disks;
+    bool boot = false;
+    for (size_t i = 0; i < appliance->count; i++)
+        boot |= rank_of(&appliance->pve, &disks[i]) == 0;
+    for (size_t i = 1; boot && i < appliance->count; i++)
+        for (size_t at = i; at && rank_of(&appliance->pve, &disks[at]) < rank_of(&appliance->pve, &disks[at - 1]);
+             at--) {
+            const struct rf_disk_source moved = disks[at];
+            disks[at] = disks[at - 1];
+            disks[at - 1] = moved;
+        }
+}
+
+int rf_appliance_match_images(struct rf_appliance *appliance, rf_error **err)
+{
+    drop_firmware_images(appliance);
+    sort_images(appliance);
     if (appliance->count < json_array_size(appliance->pve.disks))
         rf_pve_drop(&appliance->pve, "disks", "the VM has more disks than images were given");
+    return appliance->count ? 0
+                            : rf_fail(err, RF_FAILED, "these are only UEFI variables or TPM state; add the VM's disks");
 }
 
 /* The archive begins with the container's configuration. A compressed one is known only by its name. */

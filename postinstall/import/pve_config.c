@@ -162,6 +162,31 @@ uint64_t rf_pve_disk_size(const struct rf_pve_config *config, const char *drive)
     return with_unit && rf_parse_size(with_unit, &bytes, NULL) == 0 ? bytes : 0;
 }
 
+/* "vm-102-disk-1" of "local:102/vm-102-disk-1.qcow2". */
+static char *stem_of(const char *path)
+{
+    const char *name = path + strlen(path);
+    while (name > path && !strchr("/:", name[-1]))
+        name--;
+    return rf_format("%.*s", (int)strcspn(name, "."), name);
+}
+
+/* Proxmox Backup Server names an image after its drive. */
+const char *rf_pve_drive_of(const struct rf_pve_config *config, const char *file)
+{
+    rf_autofree char *stem = stem_of(file);
+    for (void *at = json_object_iter(config->keys); at; at = json_object_iter_next(config->keys, at)) {
+        const char *key = json_object_iter_key(at);
+        rf_autofree char *volume = property(config, key, "file", true), *named = stem_of(volume ?: "");
+        rf_autofree char *archive = rf_format("drive-%s", key);
+        if ((*named && strchr(volume, ':') && strcmp(named, stem) == 0) ||
+            strncmp(stem, archive, strlen(archive) + 1) == 0 ||
+            (strncmp(stem, archive, strlen(archive)) == 0 && stem[strlen(archive)] == '-'))
+            return key;
+    }
+    return NULL;
+}
+
 static void drop_properties(struct rf_pve_config *config, const char *key, const char *const *names, const char *why)
 {
     for (; *names; names++) {

@@ -33,3 +33,6 @@ void rf_pve_drop(struct rf_pve_config *config, const char *key, const char *why)
 
 /* rf_pve_drop for one property of a key, as "KEY.NAME". */
 void rf_pve_drop_property(struct rf_pve_config *config, const char *key, const char *name, const char *why);
+
+/* The key, such as "scsi0" or "efidisk0", whose volume `file` is by its name; or NULL. Borrowed. */
+const char *rf_pve_drive_of(const struct rf_pve_config *config, const char *file);

@@ -134,3 +134,14 @@ def test_containers_and_backup_server_files_get_a_way_forward(tmp_path):
     assert_refused(tmp_path / "vzdump-lxc-101.tar.zst", compressed("zstd", bytes(10240)), "LXC container")
     assert_refused(tmp_path / "drive.img.fidx", bytes.fromhex("2f7f41ed91fd0fcd") + bytes(4088),
                    "proxmox-backup-client restore")
+
+
+@pytest.mark.parametrize("names", [["vm-1-disk-0.raw", "vm-1-disk-1.raw", "vm-1-disk-2.raw"],
+                                   ["drive-efidisk0.img", "drive-scsi1.img", "drive-scsi0.img"]])
+def test_images_are_ordered_by_the_configuration_without_the_efi_disk(tmp_path, names):
+    (tmp_path / "1.conf").write_text("memory: 512\nbios: ovmf\nboot: order=scsi0\nefidisk0: local-lvm:vm-1-disk-0\n"
+                                     "scsi0: local:1/vm-1-disk-2.qcow2,size=3M\nscsi1: local-lvm:vm-1-disk-1,size=2M\n")
+    for size, name in enumerate(names, 1):
+        (tmp_path / name).write_bytes((bytes(510) + b"\x55\xaa" * (size > 1)).ljust(size << 20, b"\0"))
+    done = run("guest", "inspect", tmp_path / "1.conf", *(tmp_path / name for name in names))
+    assert yaml.safe_load(done.stdout)[0]["data_disks"] == [{"size": "2 MiB"}], done.stderr

@@ -80,14 +80,15 @@ def test_files_are_restored_from_lvm_and_ntfs(node):
 
 @pytest.mark.parametrize("name", ["enp6s18", "enp0s3"])
 def test_the_nic_gets_its_name_from_other_platforms_too(node, name):
+    """On Q35, Debian 13 prefers ens18 and has enp6s18 as an alternative name, as on Proxmox VE."""
     stored = node.path(f"{STATE}/profile.yaml")
-    node.in_guest("imported", "sed", "-i", f"s/en[ps][0-9s]*/{name}/", "/etc/network/interfaces.d/dhcp")
     node.run("richtfest", "guest", "shutdown", "imported")
     stored.write_text(re.sub(r"nic_name: \w+", f"nic_name: {name}", stored.read_text()))
     node.finish("apply", "--node")
     node.finish("guest", "start", "imported")
-    address = node.json("guest", "list")[0]["address"]
-    wait_for(lambda: "SSH-2.0" in node.run("ssh-keyscan", address, check=False).stdout, f"SSH on {name}", 300, 2)
+    wait_for(lambda: "return" in node.virsh("qemu-agent-command", "imported", '{"execute": "guest-ping"}', check=False),
+             "the guest agent", 300, 2)
+    assert name in node.in_guest("imported", "ip", "link").stdout
 
 
 def test_guests_that_ignore_the_shutdown_delay_no_other(node):
