@@ -13,7 +13,7 @@ import pytest
 from richtfest_lab import host
 from richtfest_lab.inputs.code_signing import CodeSigning
 from richtfest_lab.inputs.copies import Copies
-from richtfest_lab.network.httpd import Answer, Server
+from richtfest_lab.network.httpd import Answer, Hang, Server, Turns
 from richtfest_lab.network.publisher import REVOKED, UPDATES, Publisher, app_archive, server_archive
 
 pytestmark = pytest.mark.core
@@ -235,6 +235,6 @@ def test_a_guest_resumes_a_broken_download(publisher, tmp_path, monkeypatch):
     monkeypatch.setattr("sys.dont_write_bytecode", True)
     release, content = importlib.import_module("release"), bytes(range(256)) * 99
     monkeypatch.setattr(release, "proxies", lambda _: {})
-    publisher.site.pages["/a.zip"] = answer = Resumable(content)
+    publisher.site.pages["/a.zip"] = Turns(answer := Resumable(content), Hang(0), answer)
     release.download_from(f"{publisher.base}/a.zip", {"sha256": hashlib.sha256(content).hexdigest()}, tmp_path / "a")
     assert (tmp_path / "a").read_bytes() == content and len(answer.starts) == 3

@@ -11,6 +11,8 @@ A release is {"url", "sha256" or "sha512"}, with a "version" and perhaps "mirror
 checksum that the publisher signed. "apps" lists such releases with their "name". Without that key, install() gets None
 for the apps and may look for compatible ones itself.
 """
+import errno
+import glob
 import hashlib
 import http.client
 import json
@@ -18,7 +20,9 @@ import os
 import re
 import shutil
 import sys
+import time
 import types
+import urllib.error
 import urllib.parse
 import urllib.request
 import zipfile
@@ -32,6 +36,8 @@ FORMATS = {b"BZh": "tar.bz2", b"\x1f\x8b": "tar.gz", b"\xfd7zXZ": "tar.xz", b"PK
 TIMEOUT = 120
 SIZE_MAX = 2 << 30
 SUPPORT = "/var/lib/richtfest/end-of-support.json"  # {major version: day}, as the publisher has announced
+PAUSES = (1, 5, 15, 30, 60)  # seconds between attempts that bring nothing
+PARTIAL = ".download-"  # after the application's directory, and before the checksum; a later upgrade resumes it
 STAGE = ".upgrade"  # appended to the application's directory
 
 
@@ -87,14 +93,23 @@ def append_rest(url: str, file: BinaryIO) -> None:
 
 
 def transfer(url: str, file: BinaryIO) -> None:
-    """Tries again as long as each attempt gets further."""
+    """Once a part has arrived, it outlasts an outage of a few minutes."""
+    pauses = list(PAUSES)
     while True:
         before = file.tell()
         try:
             return append_rest(url, file)
-        except (OSError, http.client.HTTPException):
-            if file.tell() <= before:
+        except urllib.error.HTTPError as why:
+            if why.code != http.HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE:  # then the file may be complete
                 raise
+            return None
+        except (OSError, http.client.HTTPException) as why:
+            if file.tell() > before:
+                pauses = list(PAUSES)
+            elif not before or not pauses or getattr(why, "errno", None) == errno.ENOSPC:
+                raise
+            else:
+                time.sleep(pauses.pop(0))
 
 
 def download_from(url: str, wanted: dict, path: str) -> None:
@@ -170,7 +185,15 @@ def stage(application: types.ModuleType, wanted: dict) -> str:
     if not os.path.exists(work + "/complete"):
         shutil.rmtree(work, ignore_errors=True)
         os.makedirs(work)
-        download(wanted, work + "/archive")
+        partial = application.TREE + PARTIAL + os.path.basename(work)
+        for other in set(glob.glob(application.TREE + PARTIAL + "*")) - {partial}:
+            os.unlink(other)
+        try:
+            download(wanted, partial)
+            os.rename(partial, work + "/archive")
+        finally:
+            if os.path.exists(partial) and not os.path.getsize(partial):
+                os.unlink(partial)
         extract(work + "/archive", work + "/tree")
         os.unlink(work + "/archive")
         os.sync()
