@@ -14,6 +14,7 @@
 #include "profiles/yaml/node.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 enum { RDP_PORT = 3389 };
 
@@ -213,12 +214,33 @@ static void warn_same_uuid(const rf_node_model *model, size_t index, rf_problems
                                model->guests[i].asked->name);
 }
 
+static void warn_long_list(const rf_profile *profile, const char *key, const struct rf_disk_match *match,
+                           unsigned disks, rf_problems *warnings)
+{
+    const size_t listed = MAX(match->serial.count, MAX(match->wwn.count, match->path.count));
+    if (listed > disks)
+        rf_profile_problem(profile, warnings, key, "lists %zu disks, but uses only %u; set `count` to use more", listed,
+                           disks);
+}
+
+static void warn_long_lists(const rf_profile *profile, rf_problems *warnings)
+{
+    warn_long_list(profile, "storage.disks", &profile->storage.match, profile->storage.count + profile->storage.spares,
+                   warnings);
+    for (size_t i = 0; i < profile->storage.pools_count; i++) {
+        const struct rf_pool *pool = &profile->storage.pools[i];
+        rf_autofree char *key = rf_pool_key(profile, pool);
+        warn_long_list(profile, key, &pool->match, pool->count + pool->spares, warnings);
+    }
+}
+
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
     rf_deprecated_warn(model->profile, warnings);
     rf_check_example_key(model->profile, warnings);
     warn_repository(model->profile, "backup.repository", model->profile->backup.repository, warnings);
     warn_repository(model->profile, "backup.copy.repository", model->profile->backup.copy.repository, warnings);
+    warn_long_lists(model->profile, warnings);
     warn_two_providers(model->profile, warnings);
     warn_named_members(model->profile, warnings);
     warn_without_mail(model->profile, warnings);

@@ -73,7 +73,8 @@ void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
                                        .hyperv = read_setting(recipe, &machine, "hyperv", "boolean", false),
                                        .uuid = read_setting(recipe, &machine, "uuid", "uuid", false),
                                        .nic_name = read_setting(recipe, &machine, "nic_name", "choice", false)};
-        check_choices(recipe, &machine, "nic_name", recipe->machine.nic_name, RF_ARGV("ens18", "enp6s18", "enp0s3"));
+        check_choices(recipe, &machine, "nic_name", recipe->machine.nic_name,
+                      RF_ARGV("enp1s0", "ens18", "enp6s18", "enp0s3"));
         check_choices(recipe, &machine, "clock", recipe->machine.clock, RF_ARGV("utc", "local"));
         check_choices(recipe, &machine, "firmware", recipe->machine.firmware, RF_ARGV("bios", UEFI));
         check_choices(recipe, &machine, "drivers", recipe->machine.drivers, RF_ARGV("virtio", SCSI, PLAIN));

@@ -173,7 +173,7 @@ static void check_choice(const struct rf_setting_check *check, const json_t *val
         if (count < CHOICES_MAX)
             words[count++] = json_string_value(word);
     }
-    const char *near = text ? rf_suggest(text, words, count) : NULL;
+    const char *near = text ? rf_suggest_choice(text, words, count) : NULL;
     rf_autofree char *wrong = near ? rf_format("is not a valid choice; did you mean '%s'?", near)
                                    : rf_format("is not a valid choice; use %s", all);
     rf_setting_say(check, "", value, wrong, NULL);

@@ -8,8 +8,6 @@
 
 #include <string.h>
 
-#define DIGITS "0123456789"
-
 void rf_release_text(const struct rf_field *field, void *object)
 {
     char **target = RF_TARGET(field, object);
@@ -60,25 +58,13 @@ static char *choices_text(const struct rf_field *field)
     return text;
 }
 
-/* One character tells `raid1` from `raid10` and `xfs` from `zfs`, so a near miss of those is no typo. */
-static bool may_be_typo(const char *text, const char *name)
-{
-    if (strcasestr(name, text))
-        return !strpbrk(text, DIGITS);
-    return strlen(name) > 3 && !strpbrk(name, DIGITS) && !strpbrk(text, DIGITS);
-}
-
 static const char *suggest_choice(const struct rf_field *field, const char *text)
 {
     size_t count = 0;
     rf_autofree const char **names = NULL;
     for (const struct rf_choice *choice = field->choices; choice->name; choice++)
         *(const char **)rf_array_add(&names, &count, sizeof(*names)) = choice->name;
-    const char *near = strlen(text) > 2 ? rf_suggest(text, names, count) : NULL; /* `us` is no typo of `es` */
-    for (size_t i = 0; near && i < count; i++)
-        if (names[i] != near && strcasestr(names[i], text))
-            return NULL;
-    return near && may_be_typo(text, near) ? near : NULL;
+    return rf_suggest_choice(text, names, count);
 }
 
 static const struct rf_choice *find_choice(const struct rf_choice *choices, const char *text)

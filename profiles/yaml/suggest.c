@@ -3,6 +3,7 @@
 #include "profiles/yaml/suggest.h"
 
 #include <ctype.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -73,4 +74,22 @@ const char *rf_suggest(const char *word, const char *const *candidates, size_t c
         return NULL;
     const char *best = nearest(word, candidates, count);
     return best || strlen(word) < 3 ? best : only_one_containing(word, candidates, count);
+}
+
+/* One character tells `raid1` from `raid10` and `xfs` from `zfs`, so a near miss of those is no typo. */
+static bool may_be_typo(const char *text, const char *name)
+{
+    static const char digits[] = "0123456789";
+    if (strcasestr(name, text))
+        return !strpbrk(text, digits);
+    return strlen(name) > 3 && !strpbrk(name, digits) && !strpbrk(text, digits);
+}
+
+const char *rf_suggest_choice(const char *text, const char *const *names, size_t count)
+{
+    const char *near = strlen(text) > 2 ? rf_suggest(text, names, count) : NULL; /* `us` is no typo of `es` */
+    for (size_t i = 0; near && i < count; i++)
+        if (names[i] != near && strcasestr(names[i], text))
+            return NULL;
+    return near && may_be_typo(text, near) ? near : NULL;
 }

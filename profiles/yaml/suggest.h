@@ -14,3 +14,6 @@ size_t rf_edit_distance(const char *left, const char *right);
 /* The candidate that was probably meant: at most a third of its letters differ, else the only one that contains the word (three
  * letters or more). NULL: none is near. The first of several equally near ones. NULL entries of `candidates` are skipped. */
 const char *rf_suggest(const char *word, const char *const *candidates, size_t count);
+
+/* rf_suggest for a value among choices. NULL also if the nearest one may well mean something else. */
+const char *rf_suggest_choice(const char *text, const char *const *names, size_t count);

@@ -144,6 +144,13 @@ static bool ata_model_matches(const char *pattern, const char *model)
     return model_matches(pattern, model) || (cut && text_matches(pattern, cut));
 }
 
+/* udev links a SATA disk as both "…-ata-1.0" and "…-ata-1". */
+static bool path_matches(const char *pattern, const char *path)
+{
+    rf_autofree char *with_device = rf_format("%s.0", pattern);
+    return text_matches(pattern, path) || (strstr(pattern, "-ata-") && strcmp(with_device, path) == 0);
+}
+
 static char *check_text(const char *name, const struct rf_texts *asked, const char *has,
                         bool (*matches)(const char *pattern, const char *text))
 {
@@ -166,7 +173,7 @@ static char *check_texts(const rf_profile *profile, const struct rf_disk *disk)
     return check_text("model", &match->model, disk->model, nvme ? model_matches : ata_model_matches)
                ?: check_text("serial", &match->serial, disk->serial, text_matches)
                ?: check_text("wwn", &match->wwn, disk->wwn, wwn_matches)
-               ?: check_text("path", &match->path, disk->by_path, text_matches)
+               ?: check_text("path", &match->path, disk->by_path, path_matches)
                ?: check_text("transport", &transport, disk->transport, text_matches);
 }
 
@@ -197,4 +204,27 @@ bool rf_disks_need_tolerance(const rf_profile *profile, const rf_machine *machin
         count += !reason;
     }
     return count < rf_profile_disks(profile);
+}
+
+static void append_absent(char **text, const struct rf_texts *listed, const rf_machine *machine, size_t offset,
+                          bool (*matches)(const char *pattern, const char *text))
+{
+    for (size_t i = 0; listed->count > 1 && i < listed->count; i++) {
+        bool found = false;
+        for (size_t n = 0; n < machine->disks_count; n++) {
+            const char *has = *(char *const *)((const char *)&machine->disks[n] + offset);
+            found |= has && matches(listed->items[i], has);
+        }
+        if (!found)
+            rf_append(text, "%s%s", *text ? ", " : "", listed->items[i]);
+    }
+}
+
+char *rf_disks_absent(const struct rf_disk_match *match, const rf_machine *machine)
+{
+    char *text = NULL;
+    append_absent(&text, &match->serial, machine, offsetof(struct rf_disk, serial), text_matches);
+    append_absent(&text, &match->wwn, machine, offsetof(struct rf_disk, wwn), wwn_matches);
+    append_absent(&text, &match->path, machine, offsetof(struct rf_disk, by_path), path_matches);
+    return text;
 }

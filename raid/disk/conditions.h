@@ -10,3 +10,6 @@ char *rf_disk_mismatch(const rf_profile *profile, const struct rf_disk *disk, bo
 
 /* Whether too few of the machine's disks match without that tolerance. */
 bool rf_disks_need_tolerance(const rf_profile *profile, const rf_machine *machine);
+
+/* The listed serial numbers, WWNs and paths that no disk has, which the caller frees; NULL if there are none. */
+char *rf_disks_absent(const struct rf_disk_match *match, const rf_machine *machine);

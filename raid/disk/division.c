@@ -155,3 +155,21 @@ const struct rf_pool **rf_disks_divide(const rf_profile *profile, const rf_machi
         pools[slots[i].disk - machine->disks] = slots[i].pool;
     return pools;
 }
+
+char *rf_division_advice(const rf_profile *profile)
+{
+    unsigned total = rf_profile_disks(profile);
+    char *text = rf_format("the system takes %u", total);
+    for (const struct rf_pool *pool = profile->storage.pools;
+         pool < profile->storage.pools + profile->storage.pools_count; pool++) {
+        if (!rf_pool_has_disks(pool))
+            continue;
+        rf_append(&text, ", pool %s %u", pool->name, pool->count + pool->spares);
+        total += pool->count + pool->spares;
+    }
+    rf_append(&text,
+              "; they share equal disks only if exactly %u are present; look for a missing disk, set `count`, or list "
+              "each one's disks in `match.serial`",
+              total);
+    return text;
+}

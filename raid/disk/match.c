@@ -207,22 +207,33 @@ static bool overlaps_a_pool(const rf_profile *profile, const struct rf_match *ma
     return false;
 }
 
-static void report_number(const rf_profile *profile, const struct rf_match *match, rf_problems *problems)
+static char *advice_for(const rf_profile *profile, const struct rf_match *match)
 {
+    const struct rf_disk_match *conditions = &profile->storage.match;
     unsigned asked = rf_profile_disks(profile), ours = 0;
     for (size_t i = 0; i < match->chosen_count; i++)
         ours += rf_disk_member(profile->node.id, match->chosen[i]) > 0;
-    rf_autofree char *medium = match->chosen_count + 1 == asked ? medium_advice(profile, match) : NULL;
-    const char *advice =
-        medium                        ? medium
-        : match->chosen_count < asked ? "add disks or widen storage.disks.match"
-        : profile->storage.missing
-            ? "narrow storage.disks.match, or remove storage.missing if the missing disk is now present"
-        : ours ? "remove the disk being replaced, or narrow storage.disks.match to the intended disks"
-        : overlaps_a_pool(profile, match)
-            ? "they are divided among the system and its pools only if they are equal and the counts add up; correct "
-              "the counts, or narrow storage.disks.match, for example with a list in `serial`"
-            : "narrow storage.disks.match to the intended disks";
+    rf_autofree char *absent = rf_disks_absent(conditions, match->machine);
+    char *medium = match->chosen_count + 1 == asked ? medium_advice(profile, match) : NULL;
+    if (match->chosen_count < asked)
+        return medium
+                   ?: absent ? rf_format("no disk is %s", absent)
+                             : rf_strdup("add disks or widen storage.disks.match");
+    if (profile->storage.missing)
+        return rf_strdup("narrow storage.disks.match, or remove storage.missing if the missing disk is now present");
+    if (ours)
+        return rf_strdup("remove the disk being replaced, or narrow storage.disks.match to the intended disks");
+    if (conditions->serial.count > 1 || conditions->wwn.count > 1 || conditions->path.count > 1)
+        return rf_format("to use all listed disks, set storage.disks.count to %zu",
+                         match->chosen_count - profile->storage.spares);
+    return overlaps_a_pool(profile, match) ? rf_division_advice(profile)
+                                           : rf_strdup("narrow storage.disks.match to the intended disks");
+}
+
+static void report_number(const rf_profile *profile, const struct rf_match *match, rf_problems *problems)
+{
+    const unsigned asked = rf_profile_disks(profile);
+    rf_autofree char *advice = advice_for(profile, match);
     rf_autofree char *table = rf_match_table(profile->node.id, match->machine, match->rows, match->count);
     rf_autofree char *parts = composition(profile);
     rf_problem(problems, "storage.disks", "the profile requires %u disk%s%s, but %zu of %zu match; %s%s", asked,

@@ -15,6 +15,7 @@
 struct owners {
     size_t count;
     char **names;
+    bool undivided; /* the system matches too many disks, and a pool some of them */
 };
 
 static void owners_clear(struct owners *owners)
@@ -46,6 +47,9 @@ static void take_main(struct owners *owners, const rf_profile *profile, const rf
     }
     rf_match_disks(profile, machine, &match, &reported_elsewhere);
     take_matching(owners, &match, profile->node.id, "pool " RF_MAIN_POOL);
+    for (size_t i = 0; !match.chosen_count && i < match.count; i++)
+        owners->undivided |= !match.rows[i].reason && !rf_disk_member(profile->node.id, match.rows[i].disk) &&
+                             rf_disk_suits_a_pool(profile, match.rows[i].disk);
 }
 
 /* The messages are written for storage.disks. */
@@ -102,6 +106,11 @@ static void match_pool(const rf_profile *profile, const rf_machine *machine, str
             disks[i].in_use = owners->names[i];
     }
     rf_match_disks(&view, &rest, &match, &found);
+    if (found.count && owners->undivided) {
+        rf_autofree char *advice = rf_division_advice(profile);
+        rf_problems_clear(&found);
+        rf_problem(&found, "storage.disks", "the system matches these disks too: %s", advice);
+    }
     rf_foreign_check(&view, &rest, &match, &found);
     rf_autolayout rf_layout *layout = rf_layout_of_pool(&view, profile->node.id, pool->asked, &match, &found);
     rf_consent_give(&view, &rest, &match, layout, &found);
@@ -143,7 +152,8 @@ void rf_disk_pools_match(const rf_profile *profile, const rf_machine *machine, s
                          rf_problems *problems)
 {
     RF_CLEANUP(owners_clear)
-    struct owners owners = {machine->disks_count, rf_alloc((machine->disks_count + 1) * sizeof(char *))};
+    struct owners owners = {.count = machine->disks_count,
+                            .names = rf_alloc((machine->disks_count + 1) * sizeof(char *))};
     ret_pools->count = profile->storage.pools_count;
     if (ret_pools->count)
         take_main(&owners, profile, machine);

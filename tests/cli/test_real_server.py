@@ -52,7 +52,20 @@ def test_equal_disks_are_divided_by_count_in_any_order_of_detection(plan):
                                    [disk(0), disk(1), disk(2, size=10**12), disk(3, size=10**12)]],
                          ids=["one too many", "one too few", "unequal"])
 def test_nothing_is_guessed(plan, disks):
-    assert "disks, but" in plan(disks, pools=[FAST])
+    refusal = plan(disks, pools=[FAST])
+    assert "the system takes 2, pool fast 2" in refusal and "exactly 4" in refusal and "add disks" not in refusal
+
+
+def test_a_list_that_does_not_fit_says_why(plan):
+    disks = [disk(number) for number in range(4)]
+    assert "count to 3" in plan(disks, disks={"match": {"serial": ["S0", "S1", "S2"]}})
+    assert "lists 3 disks" in run("check", "-", stdin=profile(disks={"match": {"serial": ["A", "B", "C"]}})).stderr
+    assert "no disk is TYPO" in plan(disks, disks={"match": {"serial": ["S0", "TYPO"]}})
+
+
+def test_both_links_of_a_sata_disk_select_it(plan):
+    disks = [disk(number, by_path=f"pci-0-ata-{number}.0") for number in (1, 2, 10)]
+    assert plan(disks, disks={"match": {"path": ["pci-0-ata-1", "pci-0-ata-2.0"]}}) == {"system": ["S1", "S2"]}
 
 
 @pytest.mark.parametrize("match", [

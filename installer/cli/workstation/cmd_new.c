@@ -9,6 +9,7 @@
 #include "installer/run/inputs.h"
 #include "installer/run/warnings.h"
 #include "profiles/schema/level.h"
+#include "profiles/schema/schema_lists.h"
 #include "profiles/values/spelling.h"
 
 #include <pwd.h>
@@ -99,9 +100,12 @@ static char *suggest_key(const answers *given)
 
 static char *suggest_disks(const answers *given)
 {
+    const struct rf_choice *alias = rf_level_aliases;
+    while (alias->name && !rf_spell_is_choice(given->level, alias->name))
+        alias++;
     for (enum rf_level level = RF_LEVEL_SINGLE; level <= RF_LEVEL_RAID10; level++) {
         const struct rf_level_limits *limits = rf_level_limits(level);
-        if (rf_spell_is_choice(given->level, limits->name))
+        if (alias->name ? alias->value == (int)level : rf_spell_is_choice(given->level, limits->name))
             return rf_format("%u", limits->disks_default ? limits->disks_default : limits->disks_min);
     }
     return NULL;

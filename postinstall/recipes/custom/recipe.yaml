@@ -37,7 +37,7 @@ settings:
     title: system UUID in SMBIOS, on which licences may depend
   nic_name:
     type: choice
-    choices: [ens18, enp6s18, enp0s3]
+    choices: [enp1s0, ens18, enp6s18, enp0s3]
     title: the NIC's name in an imported Linux, which its PCI slot decides; enp1s0 if unset
   health:
     type: choice

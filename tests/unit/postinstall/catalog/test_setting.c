@@ -172,10 +172,10 @@ static void a_choice_suggests(void **state)
     (void)state;
     rf_autojson json_t *choices = json_pack("[s,s]", "xfce", "lxqt");
     const struct rf_recipe_setting setting = {.choices = choices};
-    rf_autofree char *fine = wrong(setting, "choice", "\"lxqt\""), *near = wrong(setting, "choice", "\"xfce4\"");
+    rf_autofree char *fine = wrong(setting, "choice", "\"lxqt\""), *near = wrong(setting, "choice", "\"xfec\"");
     rf_autofree char *far = wrong(setting, "choice", "\"windows\""), *number = wrong(setting, "choice", "3");
     assert_null(fine);
-    assert_string_equal(near, "\"xfce4\" is not a valid choice; did you mean 'xfce'?");
+    assert_string_equal(near, "\"xfec\" is not a valid choice; did you mean 'xfce'?");
     assert_string_equal(far, "\"windows\" is not a valid choice; use xfce, lxqt");
     assert_string_equal(number, "3 is not a valid choice; use xfce, lxqt");
 }
