@@ -11,7 +11,7 @@
 #include <regex.h>
 #include <string.h>
 
-enum { SECRET_MIN = 6, UNMISTAKABLE = 12, FILE_MAX = 1 << 20 };
+enum { SECRET_MIN = 6, FILE_MAX = 1 << 20 };
 
 void rf_redact_add(json_t *secrets, const char *secret)
 {
@@ -22,18 +22,6 @@ void rf_redact_add(json_t *secrets, const char *secret)
     rf_autosecret char *quoted = string ? json_dumps(string, JSON_ENCODE_ANY) : NULL;
     if (quoted) /* as the event log spells it */
         json_object_setn_new_nocheck(secrets, quoted + 1, strlen(quoted) - 2, json_true());
-}
-
-void rf_redact_spare_words(json_t *secrets, const char *shown)
-{
-    const char *secret;
-    json_t *value;
-    void *next;
-    json_object_foreach_safe(secrets, next, secret, value)
-    {
-        if (fnmatch("+([a-z])", secret, FNM_EXTMATCH) == 0 && strstr(shown, secret))
-            json_object_del(secrets, secret);
-    }
 }
 
 static void add_lines(json_t *secrets, const char *text, const char *(*secret_in)(const char *line))
@@ -145,11 +133,16 @@ static char *hide_form(size_t row, const char *text)
     return result;
 }
 
+static bool is_plain_word(const char *secret)
+{
+    return fnmatch("+([a-z])", secret, FNM_EXTMATCH) == 0;
+}
+
 /* The "n" of an escaped line end in JSON is no part of a word. */
 static bool is_whole_word(const char *text, const char *found, size_t length)
 {
     const bool joined = found > text && isalnum((unsigned char)found[-1]) && !(found > text + 1 && found[-2] == '\\');
-    return length >= UNMISTAKABLE || (!joined && !isalnum((unsigned char)found[length]));
+    return !joined && !isalnum((unsigned char)found[length]);
 }
 
 static char *hide_word(const char *secret, const char *text)
@@ -157,11 +150,25 @@ static char *hide_word(const char *secret, const char *text)
     char *result = NULL;
     size_t length = 0;
     const char *rest = text;
+    const bool anywhere = !is_plain_word(secret) && secret[strspn(secret, "0123456789")];
     for (const char *found; (found = strstr(rest, secret)); rest = found + strlen(secret))
         rf_append_at(&result, &length, "%.*s%s", (int)(found - rest), rest,
-                     is_whole_word(text, found, strlen(secret)) ? RF_HIDDEN : secret);
+                     anywhere || is_whole_word(text, found, strlen(secret)) ? RF_HIDDEN : secret);
     rf_append_at(&result, &length, "%s", rest);
     return result;
+}
+
+void rf_redact_spare_words(json_t *secrets, const char *shown)
+{
+    const char *secret;
+    json_t *value;
+    void *next;
+    json_object_foreach_safe(secrets, next, secret, value)
+    {
+        rf_autofree char *without = is_plain_word(secret) ? hide_word(secret, shown) : NULL;
+        if (without && strcmp(without, shown) != 0)
+            json_object_del(secrets, secret);
+    }
 }
 
 static int longest_first(const void *one, const void *other)

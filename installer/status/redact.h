@@ -16,6 +16,6 @@ void rf_redact_add(json_t *secrets, const char *secret);
 /* Removes the plain words of `shown` from such an object. Hiding a guest's name would reveal that it is a password. */
 void rf_redact_spare_words(json_t *secrets, const char *shown);
 
-/* A copy of `text` without `secrets` as whole words, without the login and path of any URL, and without whatever else
- * has the form of a secret. JSON stays valid. The caller frees it. */
+/* A copy of `text` without `secrets` (words and numbers only where they stand alone), without the login and path of any
+ * URL, and without whatever else has the form of a secret. JSON stays valid. The caller frees it. */
 char *rf_redact(const json_t *secrets, const char *text);

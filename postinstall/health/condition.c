@@ -149,7 +149,7 @@ static void add_warning(json_t *condition, const struct rf_node_guest *guest, co
 static void add_secure_boot(json_t *condition, const struct rf_node_guest *guest)
 {
     const char *name = guest->asked->name;
-    if (rf_uefi_keys_outdated(guest))
+    if (rf_uefi_has_keys(guest) == 0)
         add_problem(condition, guest, "secure-boot", false,
                     rf_format("guest %s lacks Microsoft's Secure Boot certificates of 2023, and will reject newer boot "
                               "loaders; suspend BitLocker, and run 'richtfest guest enroll-keys %s'",

@@ -14,7 +14,6 @@
 
 #define CERTIFICATES "/usr/lib/python3/dist-packages/virt/firmware/certs/" /* of virt-fw-vars */
 #define MICROSOFT "77fa9abd-0359-4d32-bd60-28f4e78f784b"                   /* the owner's GUID */
-#define KEK_2023 "KEK 2K CA 2023"                                          /* in that certificate's subject */
 
 enum { VARIABLES_MAX = 16 << 20 };
 
@@ -112,24 +111,26 @@ static char *present_path(const struct rf_node_guest *guest)
     return path_of(guest, "", rf_uefi_raw(guest) ? ".fd" : ".qcow2");
 }
 
-/* Windows can add the other two itself, but a KEK needs the signature of Debian's platform key. */
-bool rf_uefi_keys_outdated(const struct rf_node_guest *guest)
+int rf_uefi_has_keys(const struct rf_node_guest *guest)
 {
+    static const char *const subjects[] = {"KEK 2K CA 2023", "Windows UEFI CA 2023", "Microsoft UEFI CA 2023"};
     if (!guest->recipe->uefi || !guest->recipe->tpm)
-        return false;
+        return -1;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autofd int memory = memfd_create("variables", MFD_CLOEXEC);
     rf_autofree char *path = present_path(guest), *active = rf_format("/proc/%d/fd/%d", (int)getpid(), memory);
     rf_autofree char *data = NULL;
     size_t size = 0;
     /* The file's snapshots may have the certificate although the guest does not. */
-    return rf_exists(path) &&
-           rf_run_argv(runner,
-                       RF_ARGV("qemu-img", "convert", "-U", "-f", rf_uefi_raw(guest) ? "raw" : "qcow2", "-O", "raw",
-                               path, active),
-                       NULL) == 0 &&
-           rf_read_file(active, VARIABLES_MAX, &data, &size, NULL) == 0 &&
-           !memmem(data, size, KEK_2023, strlen(KEK_2023));
+    const char *const *argv =
+        RF_ARGV("qemu-img", "convert", "-U", "-f", rf_uefi_raw(guest) ? "raw" : "qcow2", "-O", "raw", path, active);
+    if (!rf_exists(path) || rf_run_argv(runner, argv, NULL) < 0 ||
+        rf_read_file(active, VARIABLES_MAX, &data, &size, NULL) < 0)
+        return -1;
+    for (size_t i = 0; i < RF_COUNT(subjects); i++)
+        if (!memmem(data, size, subjects[i], strlen(subjects[i])))
+            return 0;
+    return 1;
 }
 
 /* Writing into a copy of the file keeps its snapshots. */

@@ -21,8 +21,8 @@ int rf_uefi_make(rf_runner *runner, const struct rf_node_guest *guest, rf_error 
 /* The same with boot entries for common loaders, because an export lacks those of the old hypervisor. */
 int rf_uefi_make_for_import(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err);
 
-/* Whether the guest has Secure Boot, but not Microsoft's certificates of 2023. */
-bool rf_uefi_keys_outdated(const struct rf_node_guest *guest);
+/* 1 if the guest trusts Microsoft's certificates of 2023, 0 if not, -1 without Secure Boot or readable variables. */
+int rf_uefi_has_keys(const struct rf_node_guest *guest);
 
 /* Adds them, atomically and repeatably. The guest must be off. */
 int rf_uefi_enroll_keys(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err);

@@ -52,6 +52,7 @@ static const struct gauge {
     {"replication_duration_seconds", "replication.guests", "guest", "name", "success.seconds", "Its duration."},
     {"update_success_timestamp_seconds", "updates", NULL, NULL, "succeeded", "Last successful update of the node."},
     {"updates_pending", "updates", NULL, NULL, "pending", "Updates that are not installed."},
+    {"update_check_failed", "updates", NULL, NULL, "check_failed", "Whether that count may be too low."},
     {"reboot_reasons", "updates", NULL, NULL, "reboot_required", "Outdated programs that require a reboot."},
     {"cluster_healthy", "cluster", NULL, NULL, "healthy", "Whether the node is a confirmed cluster member."},
     {"cluster_member_reachable", "cluster.peers", "node", "node", "reachable", "Whether the other member answers."},

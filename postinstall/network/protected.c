@@ -229,8 +229,8 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
     }
     if (!complete)
         keep_former(&commands, path);
-    if (rf_config_file_set(model->root, RF_PROTECTED_FILE, commands, 0644, err) < 0)
-        return -1;
+    const int saved =
+        rf_config_file_set(model->root, RF_PROTECTED_FILE, commands, 0644, err); /* the disk may be full */
     rf_autofree char *script = rf_strdup("flush set inet richtfest_guests " RF_PROTECTED_SET "\n");
     rf_autofree char *fixed = fixed_elements(model->profile);
     if (fixed)
@@ -241,7 +241,7 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
     rf_autoresult struct rf_result result = {0};
     const struct rf_command command = {
         .argv = RF_ARGV("nft", "-f", "-"), .input = script, .input_size = strlen(script)};
-    return rf_run(env->runner, &command, &result, err);
+    return rf_run(env->runner, &command, &result, saved < 0 ? NULL : err) < 0 ? -1 : saved;
 }
 
 void rf_protected_refresh(const rf_node_model *model)

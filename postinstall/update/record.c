@@ -93,6 +93,7 @@ json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned r
                           "reboot_required", rf_reboot_reasons(root)));
     json_object_update_new(status, json_pack("{s:o*,s:o*,s:o}", "turn", rf_turn_status(root), "system",
                                              rf_debian_support(root), "outdated_guests", rf_outdated_guests(root)));
+    json_object_set_new(status, "check_failed", json_boolean(json_object_get(status, "check_error")));
     if (is_installing(root, status))
         json_object_set_new(status, "installing", json_true());
     json_object_set_new(status, "problems", problems_of(status, now));

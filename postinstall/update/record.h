@@ -38,7 +38,8 @@ int rf_update_record_save(const char *root, const json_t *record, rf_error **err
 bool rf_update_rolled_back(const char *root, unsigned running);
 
 /* For `status`: the record's keys, "automatic", "window", "paused", "overdue", "reboot_required" (the reasons), "turn"
- * (rf_turn_status), "system" (rf_debian_support), "outdated_guests" and "problems". The caller owns it. */
+ * (rf_turn_status), "system" (rf_debian_support), "outdated_guests", "check_failed" and "problems". The caller owns
+ * it. */
 json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned running, time_t now);
 
 /* The same as lines of text. The caller frees it. Pure. */

@@ -100,9 +100,11 @@ def test_ordinary_words_stay_although_a_setting_has_them(node, tmp_path):
                                                    "DB_PASSWORD": "paperless"}}
     guests = [{"name": "paperless", "recipe": "containers", "settings": settings}]
     profile.write_text(yaml.safe_dump(yaml.safe_load(profile.read_text()) | {"guests": guests}))
-    (node.state / "events.jsonl").write_text(message)
+    (node.state / "alerts").mkdir()
+    (node.state / "alerts/email").write_text("Sommer24\npaperles\n")
+    (node.state / "events.jsonl").write_text(f"{message} -pSommer24 paperles")
     node("report", tmp_path / "r.tar.gz")
     files = contents(tmp_path / "r.tar.gz")
     (guest,) = yaml.safe_load(files["profile.yaml"])["guests"]
-    assert files["events.jsonl"] == message and guest["name"] == "paperless"
+    assert files["events.jsonl"] == f"{message} -p(hidden) (hidden)" and guest["name"] == "paperless"
     assert set(guest["settings"]["variables"].values()) == {"(hidden)"}

@@ -135,5 +135,6 @@ def test_four_equal_disks_from_a_refusal_to_a_point_release(lab, built_iso, prog
     install_a_point_release_at_night(node, site, key)
     files = report(node.sh("richtfest report - 2>/dev/null | base64"))
     assert json.loads(files["status.json"])["updates"]["installed"] == ["demo"]
-    assert "Install updates" in files["services.log"] and node.shell.password not in str(files)
+    assert "richtfest-update.service" in files["services.log"] and "demo" in files["updates.log"]
+    assert node.shell.password not in str(files)
     mount_the_export_as_a_guest(node, site, key, nas)

@@ -264,6 +264,7 @@ def test_users_share_a_file_an_appointment_and_a_task(office, phones):
     assert {"calendar", "contacts", "tasks"} <= {app["id"] for app in phones["anna"].ocs("core/navigation/apps")}
     phones["anna"].upload("Firma/prices.txt", TEXT)
     assert phones["emma"].download("Firma/prices.txt").decode() == TEXT
+    assert phones["anna"].save_if_unchanged("notes.txt", TEXT * 100) == 204
     assert not office.cloud("bernd").may()
 
 

@@ -48,7 +48,7 @@ static int enroll(const char *name, const struct options *options, rf_error **er
     if (!guest)
         return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests",
                        name);
-    if (guest->recipe->tpm && rf_guest_require_here(guest, NULL) == 0 && !rf_uefi_keys_outdated(guest)) {
+    if (rf_guest_require_here(guest, NULL) == 0 && rf_uefi_has_keys(guest) == 1) {
         rf_guest_result(node.profile, "enroll-keys", name, "nothing to do: no certificate is missing", options->json);
         return 0;
     }

@@ -44,6 +44,13 @@ class Dav:
             raise LabError(f"{method} {path}: status {page.status}: {page.text[:300]}")
         return page
 
+    def save_if_unchanged(self, name, content):
+        """As an editor does: reads the file compressed, and writes it with that ETag. Returns the status."""
+        path = f"{ROOT}/files/{self.user}/{name}"
+        self.upload(name, content)
+        tag = self._site.ask("GET", path, None, self._headers | {"Accept-Encoding": "gzip"}).headers["ETag"]
+        return self._site.ask("PUT", path, content, self._headers | {"If-Match": tag}).status
+
     def ocs(self, endpoint, **form):
         """The data of an OCS request; a POST if there is a form."""
         headers = {**self._headers, "OCS-APIRequest": "true", "Content-Type": "application/x-www-form-urlencoded"}

@@ -42,6 +42,7 @@ cockpit.locale({
         "Back up $0": "$0 sichern",
         "Back up all": "Alle sichern",
         "Back up now": "Jetzt sichern",
+        "Cannot check": "Prüfung nicht möglich",
         "Copy on $0": "Kopie auf $0",
         "Copy taken": "Stand der Kopie",
         "CSV or LDIF file": "CSV- oder LDIF-Datei",

@@ -54,6 +54,7 @@ interface Job { id: string; kind: string; guest?: string; title: string; running
 interface Updates {
     automatic: boolean; window: string | null; paused: boolean; overdue: boolean; reboot_required: string[];
     outdated_guests?: string[];
+    check_error?: string;
     succeeded?: number; error?: string; postponed?: string; installed?: string[]; pending?: string[];
     deferred?: string[]; turn?: { since: number; waiting?: string };
 }

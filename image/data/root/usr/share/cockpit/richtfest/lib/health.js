@@ -56,6 +56,8 @@ export function jobVerdict(job) {
 export function updateVerdict(updates) {
     if (updates.error || updates.overdue)
         return verdict("warning", updates.error ? _("Failed") : _("Overdue"));
+    if (updates.check_error)
+        return verdict("warning", _("Cannot check"));
     if (updates.paused)
         return verdict("warning", _("Paused"));
     if (updates.reboot_required.length)

@@ -23,7 +23,8 @@ const reboot = () => confirmTask({
 
 /** @param {Status} status */
 export const view = ({ updates }) => card("updates", _("System updates"), facts([
-    [_("State"), [state(updateVerdict(updates)), subtle(updates.error), subtle(updates.postponed)]],
+    [_("State"), [state(updateVerdict(updates)), subtle(updates.error ?? updates.check_error),
+                  subtle(updates.postponed)]],
     [_("Schedule"), updates.automatic ? _("Every night") : _("Manual")],
     [_("Maintenance window"), updates.window ?? _("None")],
     [_("Last run"), updates.succeeded ? age(updates.succeeded) : _("Not run yet")],
