@@ -222,6 +222,15 @@ def test_a_server_that_rejects_writes_raises_an_alert(site):
 
 
 @pytest.mark.parametrize("kind", ["iscsi"])
+def test_a_target_of_the_same_name_on_another_server_is_not_taken_for_the_first(site):
+    site.log_in(site.server.secret)
+    site.node.richtfest("pool start bulk")
+    site.node.configure(site.pool | {"name": "second", "server": "192.0.2.254:3261"}, guests=())
+    site.node.put("/run/secret", site.server.secret)
+    assert "cannot log in" in site.node.richtfest("pool login second </run/secret", 3)
+
+
+@pytest.mark.parametrize("kind", ["iscsi"])
 def test_a_lun_is_wiped_only_with_consent_and_only_once(site):
     def overwrite():
         with (site.server.data / "lun").open("r+b") as lun:
