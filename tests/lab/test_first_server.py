@@ -103,8 +103,11 @@ def install_a_point_release_at_night(node, site, key):
 
 def mount_the_export_as_a_guest(node, site, key, port):
     pool = {"name": "nas", "kind": "nfs", "server": f"{GUEST_SEES}:{port}", "path": "/guests"}
-    node.put("/run/nas.yaml", profile(site, key, [pool]))
+    more = {"requires": {"kvm": False},  # a node without guests has no guest network
+            "guests": [{"name": "box", "recipe": "custom", "cores": 1, "memory": "128 MiB", "disk": "1 GiB"}]}
+    node.put("/run/nas.yaml", profile(site, key, [pool], **more))
     node.richtfest("apply /run/nas.yaml")
+    node.sh("systemctl stop richtfest-watch.timer richtfest-watch.service")  # it would refill the set below
     node.sh(f"touch /var/lib/libvirt/pools/nas/images/neighbour; {GUEST}")
     mount = (f"timeout 60 ip netns exec guest sh -c 'mount -t nfs4 -o ro,retry=0,soft,timeo=50,retrans=1,port={port} "
              f"{GUEST_SEES}:/guests /run/stolen && ls -R /run/stolen'")
@@ -112,8 +115,8 @@ def mount_the_export_as_a_guest(node, site, key, port):
     assert code and "neighbour" not in output, output
     node.sh("nft flush set inet richtfest_guests protected")
     assert "neighbour" in node.sh(mount)  # so it was this rule that stopped it
-    node.put(f"{STATE}/profile.yaml", profile(site, key, [pool | {"server": "192.0.2.1"}]))
-    node.sh("systemctl start richtfest-watch.service")
+    node.put(f"{STATE}/profile.yaml", profile(site, key, [pool | {"server": "192.0.2.1"}], **more))
+    node.richtfest("watch-guests", None)
     assert f"{GUEST_SEES} . {port}" in node.sh("nft list set inet richtfest_guests protected")  # it is still mounted
 
 
@@ -135,6 +138,6 @@ def test_four_equal_disks_from_a_refusal_to_a_point_release(lab, built_iso, prog
     install_a_point_release_at_night(node, site, key)
     files = report(node.sh("richtfest report - 2>/dev/null | base64"))
     assert json.loads(files["status.json"])["updates"]["installed"] == ["demo"]
-    assert "richtfest-update.service" in files["services.log"] and "demo" in files["updates.log"]
+    assert "richtfest-update.timer" in files["services.log"] and "demo" in files["updates.log"]
     assert node.shell.password not in str(files)
     mount_the_export_as_a_guest(node, site, key, nas)
