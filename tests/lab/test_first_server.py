@@ -44,7 +44,9 @@ def nas():
     ip("netns", "add", name)
     try:
         network.run("sh", "-ec", "ip link set lo up; ip link add lan up type bridge")
-        with Nfs(network).start() as server, relay(name, server.address, server.port) as port:
+        server = Nfs(network)
+        server.minors = "0, 1"  # the node's kernel reads nothing from this server with NFS 4.2
+        with server.start(), relay(name, server.address, server.port) as port:
             yield port
     finally:
         ip("netns", "delete", name)
@@ -106,7 +108,8 @@ def mount_the_export_as_a_guest(node, site, key, port):
     more = {"requires": {"kvm": False},  # a node without guests has no guest network
             "guests": [{"name": "box", "recipe": "custom", "cores": 1, "memory": "128 MiB", "disk": "1 GiB"}]}
     node.put("/run/nas.yaml", profile(site, key, [pool], **more))
-    node.richtfest("apply /run/nas.yaml")
+    code, output = node.run("richtfest apply /run/nas.yaml", check=False)
+    assert not code, output + node.run("richtfest pool list; grep nfs /proc/mounts", check=False)[1]
     node.sh("systemctl stop richtfest-watch.timer richtfest-watch.service")  # it would refill the set below
     node.sh(f"touch /var/lib/libvirt/pools/nas/images/neighbour; {GUEST}")
     mount = (f"timeout 60 ip netns exec guest sh -c 'mount -t nfs4 -o ro,retry=0,soft,timeo=50,retrans=1,port={port} "

@@ -65,12 +65,13 @@ class Storage(contextlib.ExitStack):
 class Nfs(Storage):
     address, port, program, package = "192.0.2.50", 2049, "ganesha.nfsd", "nfs-ganesha-vfs"
     keys = {"server": address, "path": "/guests"}
+    minors = "0, 1, 2"
 
     def script(self):
         self.mount_data()
         (self.folder / "conf").write_text(f"""
 NFS_CORE_PARAM {{ Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; allow_set_io_flusher_fail = true; }}
-NFSV4 {{ Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = {self.folder}; }}
+NFSV4 {{ Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = {self.folder}; Minor_Versions = {self.minors}; }}
 EXPORT {{ Export_Id = 1; Path = {self.data}; Pseudo = /guests; Access_Type = RW; Squash = none; SecType = sys;
           Protocols = 4; Attr_Expiration_Time = 0; FSAL {{ Name = VFS; }} }}
 """)
