@@ -39,11 +39,6 @@
 /* libvirtd is started by the node's own boot; a slow machine needs that long. */
 enum { PATIENCE = 60 };
 
-static bool is_true(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static bool same_digest(const json_t *digest, const char *text)
 {
     char hex[RF_SHA256_HEX];
@@ -55,7 +50,7 @@ static bool network_done(const rf_node_model *model, const json_t *facts)
 {
     const json_t *network = json_object_get(facts, "network");
     const char *xml = rf_json_string(network, "xml");
-    return xml && is_true(network, "active") && is_true(network, "autostart") && rf_network_same(model, xml);
+    return xml && rf_json_true(network, "active") && rf_json_true(network, "autostart") && rf_network_same(model, xml);
 }
 
 /* Either those who have their password already, or the others. Returns how many of them are not shut out. */
@@ -65,17 +60,17 @@ static size_t add_admins(const rf_node_model *model, const json_t *facts, bool e
     for (size_t i = 0; i < model->admins_count; i++) {
         const struct rf_node_admin *admin = &model->admins[i];
         const json_t *known = json_object_get(json_object_get(facts, "admins"), admin->asked->name);
-        if ((is_true(known, "handed_over") && is_true(known, "ours")) != established)
+        if ((rf_json_true(known, "handed_over") && rf_json_true(known, "ours")) != established)
             continue;
-        count += !is_true(known, "shut_out");
+        count += !rf_json_true(known, "shut_out");
         rf_autofree char *id = rf_format("admin/%s", admin->asked->name);
-        if (is_true(known, "suspended")) {
+        if (rf_json_true(known, "suspended")) {
             rf_plan_add(plan, &rf_step_admin, admin, RF_PHASE_NODE, id,
                         "Keep the account %s locked: its removal is unfinished", admin->asked->name);
             continue;
         }
         rf_autofree char *keys = rf_admin_keys(admin->asked);
-        const bool shut_out = is_true(known, "shut_out");
+        const bool shut_out = rf_json_true(known, "shut_out");
         const bool current = same_digest(json_object_get(known, "keys"), keys) && !shut_out;
         struct rf_step *step = rf_plan_add(
             plan, &rf_step_admin, admin, RF_PHASE_NODE, id, "%s account %s with %zu SSH key%s%s",
@@ -95,7 +90,7 @@ static void add_passwords(const rf_node_model *model, const json_t *facts, rf_pl
         rf_autofree char *id = rf_format("password/%s", admin->asked->name);
         struct rf_step *step = rf_plan_add(plan, &rf_step_admin_password, admin, RF_PHASE_NODE, id,
                                            "Deliver an encrypted Cockpit and sudo password to %s", admin->asked->name);
-        step->done = is_true(known, "handed_over");
+        step->done = rf_json_true(known, "handed_over");
     }
 }
 
@@ -110,7 +105,7 @@ static void add_admins_old(const rf_node_model *model, const json_t *facts, rf_p
         bool asked = false;
         for (size_t i = 0; i < model->admins_count; i++)
             asked |= strcmp(model->admins[i].asked->name, name) == 0;
-        if (!asked && is_true(known, "ours"))
+        if (!asked && rf_json_true(known, "ours"))
             rf_append(&names, "%s%s", names ? ", " : "", name);
     }
     if (names)
@@ -128,10 +123,10 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
                     rf_node_published(model) ? ", the public hostnames" : "", rf_node_vpn(model) ? ", the VPN" : "");
     step->done = same_digest(json_object_get(files, RF_FIREWALL_FILE), rules);
     rf_cluster_network_plan_add(model, facts, plan);
-    if (model->guests_count == 0 || is_true(facts, "pool_unmounted"))
+    if (model->guests_count == 0 || rf_json_true(facts, "pool_unmounted"))
         return;
     step = rf_plan_add(plan, &rf_step_ca, model, RF_PHASE_NODE, "ca", "Create the node's certificate authority");
-    step->done = is_true(facts, "ca");
+    step->done = rf_json_true(facts, "ca");
     step = rf_plan_add(plan, &rf_step_network, model, RF_PHASE_NODE, "network/" RF_NETWORK_NAME,
                        "Create the guest network %s", model->profile->network.guests.subnet);
     step->done = network_done(model, facts);
@@ -141,7 +136,7 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
     step->done = same_digest(json_object_get(files, RF_ISOLATION_FILE), isolation);
     step = rf_plan_add(plan, &rf_step_pool, model, RF_PHASE_NODE, "pool/" RF_POOL_NAME,
                        "Create the storage pool for guest disks");
-    step->done = is_true(pool, "active") && is_true(pool, "autostart");
+    step->done = rf_json_true(pool, "active") && rf_json_true(pool, "autostart");
 }
 
 /* "Publish crm.firma.example, cloud.firma.example by HTTPS" */
@@ -232,7 +227,7 @@ static void add_uplink(const rf_node_model *model, const json_t *facts, rf_plan 
     rf_autofree char *settings = rf_uplink_new_settings(model->profile, json_object_get(facts, "uplink"));
     rf_autofree char *title = settings ? rf_format("Reconfigure the uplink: %s", settings)
                                        : rf_format("Use %s%s as the uplink", mac ? "NIC " : "any NIC", mac ? mac : "");
-    const struct rf_step_ops *ops = is_true(facts, "unattended") ? &rf_step_uplink_unattended : &rf_step_uplink;
+    const struct rf_step_ops *ops = rf_json_true(facts, "unattended") ? &rf_step_uplink_unattended : &rf_step_uplink;
     struct rf_step *step = rf_plan_add(plan, ops, model, RF_PHASE_NODE, "uplink", "%s", title);
     step->lane = RF_LANE_UPLINK;
     step->independent = true;
@@ -320,7 +315,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     if (!someone_stays)
         add_admins_old(model, facts, plan);
     add_http_proxy(model, facts, plan);
-    if (is_true(facts, "locked")) { /* people get in, with what `sudo richtfest unlock` takes */
+    if (rf_json_true(facts, "locked")) { /* people get in, with what `sudo richtfest unlock` takes */
         add_host(model, facts, plan);
         add_uplink(model, facts, plan);
         rf_upkeep_plan_add(model, facts, plan);
@@ -342,14 +337,14 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     rf_upkeep_plan_add(model, facts, plan);
     add_bridges(model, facts, plan);
     add_lan_addresses(model, plan);
-    if (is_true(facts, "pool_unmounted")) {
+    if (rf_json_true(facts, "pool_unmounted")) {
         rf_pool_unmounted_plan_add(model, plan);
         return;
     }
     for (size_t i = 0; i < model->guests_count; i++)
         rf_guest_plan_add(&model->guests[i], facts, plan);
     rf_replication_plan_add(model, plan);
-    if (json_is_true(json_object_get(facts, "emulated")))
+    if (rf_json_true(facts, "emulated"))
         start_in_turn(plan);
     rf_retired_plan_add(model, facts, plan);
     rf_ha_plan_add(model, facts, plan);

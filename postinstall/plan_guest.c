@@ -58,11 +58,6 @@ struct guest_view { /* what the facts say of one guest */
     const json_t *devices;
 };
 
-static bool is_true(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 /* Was its bridge made in a former run? */
 static bool bridge_known(const struct rf_node_guest *guest, const json_t *facts)
 {
@@ -83,13 +78,13 @@ static struct guest_view view_of(const struct rf_node_guest *guest, const json_t
     return (struct guest_view){
         .made = rf_json_integer(known, "disk", 0) > 0,
         .disk = (uint64_t)rf_json_integer(known, "disk", 0) >= guest->disk,
-        .settled = is_true(known, "settled"),
+        .settled = rf_json_true(known, "settled"),
         .defined = digest && strcmp(digest, wanted) == 0,
         .tuned = strcmp(tuning ? tuning : "", wanted_tuning) == 0,
         .bridge = bridge_known(guest, facts),
         .devices = json_object_get(known, "devices"),
         .running = state && strcmp(state, rf_domain_state_name(VIR_DOMAIN_RUNNING)) == 0,
-        .healthy = is_true(known, "healthy"),
+        .healthy = rf_json_true(known, "healthy"),
         .configured =
             configured && strcmp(configured, description) == 0 &&
             (rf_configure_programs(guest, rf_json_string(known, "programs")) || rf_configure_programs(guest, refused)),
@@ -123,7 +118,7 @@ static struct rf_step *add_step(rf_plan *plan, const struct rf_step_ops *ops, co
 bool rf_guest_left_off(const struct rf_node_guest *guest, const json_t *facts)
 {
     const json_t *known = json_object_get(json_object_get(facts, "guests"), guest->asked->name);
-    return is_true(facts, "unattended") && is_true(known, "settled") && is_true(known, "shut") &&
+    return rf_json_true(facts, "unattended") && rf_json_true(known, "settled") && rf_json_true(known, "shut") &&
            rf_guest_placement(guest) == RF_GUEST_HERE;
 }
 
@@ -142,7 +137,7 @@ static bool starts_early(const struct rf_node_guest *guest, const json_t *facts)
     const struct rf_node_guest *controller = rf_own_controller(guest);
     return guest->recipe->early_start && controller && rf_guest_placement(controller) == RF_GUEST_HERE &&
            !view_of(controller, facts).settled && !rf_guest_settled(controller) &&
-           !is_true(json_object_get(facts, "restore"), controller->asked->name);
+           !rf_json_true(json_object_get(facts, "restore"), controller->asked->name);
 }
 
 static void add_enrol(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts, bool settled)
@@ -193,13 +188,13 @@ static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const 
 {
     const json_t *marked = json_object_get(facts, "restore");
     const struct rf_node_guest *directory = rf_own_controller(guest);
-    if (!is_true(marked, guest->asked->name))
+    if (!rf_json_true(marked, guest->asked->name))
         return;
     rf_autofree char *title = rf_format("Restore %s from its newest backup%s", guest->asked->name,
                                         guest->node->profile->node.restore.before ? " before the cut-off" : "");
     struct rf_step *step = add_step(plan, &rf_step_guest_restore, guest, false, title);
     view->made = view->disk = view->settled = true;
-    if (!directory || !rf_placement_planned(directory) || !is_true(marked, directory->asked->name))
+    if (!directory || !rf_placement_planned(directory) || !rf_json_true(marked, directory->asked->name))
         return;
     rf_autofree char *first = rf_format("restore/%s", directory->asked->name); /* it boots while the members download */
     rf_step_after(step, first, true);
@@ -210,7 +205,7 @@ static bool restores_live(const struct rf_node_guest *guest, const json_t *facts
 {
     if (rf_location_require(guest->node->root, guest->asked->name, NULL) < 0 && rf_live_any(guest->node))
         return true;
-    return rf_guest_restoring(guest) || (is_true(json_object_get(facts, "restore"), guest->asked->name) &&
+    return rf_guest_restoring(guest) || (rf_json_true(json_object_get(facts, "restore"), guest->asked->name) &&
                                          guest->node->profile->backup.restore == RF_RESTORE_LIVE);
 }
 
@@ -458,6 +453,6 @@ void rf_retired_plan_add(const rf_node_model *model, const json_t *facts, rf_pla
         step->lane = RF_LANE_RETIRED + (unsigned)i;
         step->independent = true;
         step->done =
-            !is_true(known, "autostart") && state && strcmp(state, rf_domain_state_name(VIR_DOMAIN_SHUTOFF)) == 0;
+            !rf_json_true(known, "autostart") && state && strcmp(state, rf_domain_state_name(VIR_DOMAIN_SHUTOFF)) == 0;
     }
 }

@@ -96,7 +96,7 @@ static char *read_file_name(const struct rf_reader *image)
         return NULL;
     if (!word_valid(name) || strchr(name, '/'))
         rf_reader_problem(image, "file", "expected a plain file name");
-    else if (strncmp(name, RF_GUEST_BASE_PREFIX, strlen(RF_GUEST_BASE_PREFIX)) == 0)
+    else if (rf_starts_with(name, RF_GUEST_BASE_PREFIX))
         rf_reader_problem(image, "file", "names that begin with '%s' are reserved for the base image",
                           RF_GUEST_BASE_PREFIX);
     else

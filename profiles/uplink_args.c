@@ -226,7 +226,7 @@ static int parse_bond(struct parser *parser, char *rest, rf_error **err)
         const char *option = strsep(&options, ",");
         if (strncmp(option, "mode=", 5) == 0 && !take_bond_choice(&uplink->bond.mode, rf_bond_modes, option + 5))
             return rf_fail(err, RF_USAGE, "unknown bonding mode; use for example active-backup or 802.3ad");
-        if (strncmp(option, "xmit_hash_policy=", strlen("xmit_hash_policy=")) == 0)
+        if (rf_starts_with(option, "xmit_hash_policy="))
             take_bond_choice(&uplink->bond.hash, rf_bond_hashes, strchr(option, '=') + 1);
     }
     return parse_mtu(uplink, rest, "", err);
@@ -273,7 +273,7 @@ static const struct argument {
 static const struct argument *argument_of(const char *word)
 {
     for (size_t i = 0; i < RF_COUNT(arguments); i++)
-        if (strncmp(word, arguments[i].prefix, strlen(arguments[i].prefix)) == 0)
+        if (rf_starts_with(word, arguments[i].prefix))
             return &arguments[i];
     return NULL;
 }

@@ -8,6 +8,8 @@
 
 #include "base/core/guard.h"
 
+#include <stdbool.h>
+
 /* What a failure means to the caller of the program: the exit codes of every command. */
 enum rf_code {
     RF_OK = 0,          /* done */
@@ -15,6 +17,16 @@ enum rf_code {
     RF_BAD_MACHINE = 2, /* this machine does not fit, or foreign data is in the way; nothing was written */
     RF_FAILED = 3,      /* it failed while working */
     RF_USAGE = 64,      /* the command line is wrong (sysexits.h: EX_USAGE) */
+};
+
+/* What went wrong, for callers that handle one failure differently from the others. An error may have several kinds. */
+enum rf_error_kind {
+    RF_ERROR_ABSENT = 1 << 0,    /* ENOENT */
+    RF_ERROR_DENIED = 1 << 1,    /* EACCES */
+    RF_ERROR_READ_ONLY = 1 << 2, /* EROFS, EPERM */
+    RF_ERROR_FULL = 1 << 3,      /* ENOSPC, EDQUOT */
+    RF_ERROR_DAMAGED = 1 << 4,   /* a repository */
+    RF_ERROR_UNUSABLE = 1 << 5,  /* the chosen data, so a repetition would fail again */
 };
 
 typedef struct rf_error rf_error;
@@ -27,6 +39,19 @@ int rf_fail_errno(rf_error **err, enum rf_code code, int errnum, const char *for
 
 /* Puts a context in front of an existing chain ("creating /dev/md/system"); keeps its code. Returns -1. */
 int rf_wrap(rf_error **err, const char *format, ...) RF_PRINTF(2, 3);
+
+/* Fails with the text and the kinds of another error, which stays the caller's; and the same after a context. */
+int rf_fail_as(rf_error **err, enum rf_code code, const rf_error *cause);
+int rf_fail_from(rf_error **err, enum rf_code code, const rf_error *cause, const char *format, ...) RF_PRINTF(4, 5);
+
+/* Adds kinds to an existing chain. Returns -1. */
+int rf_error_mark(rf_error **err, unsigned kinds);
+
+/* The kinds whose errno message is in another program's output. */
+unsigned rf_error_kinds_in(const char *output);
+
+/* Whether it has one of these kinds; false for NULL. */
+bool rf_error_has(const rf_error *err, unsigned kinds);
 
 /* RF_OK for NULL. */
 enum rf_code rf_error_code(const rf_error *err);

@@ -4,6 +4,8 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 
+#include <string.h>
+
 json_t *rf_json_load(const char *path, size_t max, rf_error **err)
 {
     rf_autofree char *text = NULL;
@@ -32,4 +34,55 @@ json_int_t rf_json_integer(const json_t *object, const char *key, json_int_t fal
 {
     const json_t *value = json_object_get(object, key);
     return json_is_integer(value) ? json_integer_value(value) : fallback;
+}
+
+const char *rf_json_field(const json_t *object, const char *key)
+{
+    return rf_json_string(object, key) ?: "";
+}
+
+bool rf_json_is(const json_t *object, const char *key, const char *value)
+{
+    return rf_same(rf_json_field(object, key), value);
+}
+
+bool rf_json_true(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+bool rf_json_false(const json_t *object, const char *key)
+{
+    return json_is_false(json_object_get(object, key));
+}
+
+bool rf_json_contains(const json_t *array, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        if (rf_same(json_string_value(json_array_get(array, i)), text))
+            return true;
+    return false;
+}
+
+json_t *rf_json_find(const json_t *array, const char *key, const char *value)
+{
+    for (size_t i = 0; i < json_array_size(array); i++)
+        if (rf_json_is(json_array_get(array, i), key, value))
+            return json_array_get(array, i);
+    return NULL;
+}
+
+char *rf_json_join(const json_t *array, const char *separator)
+{
+    char *text = NULL;
+    size_t length = 0;
+    for (size_t i = 0; i < json_array_size(array); i++)
+        rf_append_at(&text, &length, "%s%s", i ? separator : "", json_string_value(json_array_get(array, i)) ?: "");
+    return text;
+}
+
+int rf_json_save(const char *path, const json_t *json, rf_error **err)
+{
+    rf_autosecret char *text = rf_json_text(json);
+    return rf_write_file(path, text, strlen(text), 0600, err);
 }

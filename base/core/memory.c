@@ -109,3 +109,13 @@ bool rf_all_zero(const void *bytes, size_t size)
     const char *first = bytes;
     return !size || (!*first && memcmp(first, first + 1, size - 1) == 0);
 }
+
+bool rf_same(const char *left, const char *right)
+{
+    return left && right && strcmp(left, right) == 0;
+}
+
+bool rf_starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}

@@ -31,6 +31,12 @@ void rf_append_at(char **text, size_t *length, const char *format, ...) RF_PRINT
 /* A copy of `text` with `to` wherever `from` (not empty) stands; the caller frees it. */
 char *rf_replace(const char *text, const char *from, const char *to);
 
+/* Whether both are set and equal. */
+bool rf_same(const char *left, const char *right);
+
+/* Whether `text` begins with `prefix`. */
+bool rf_starts_with(const char *text, const char *prefix);
+
 /* Whether all `size` bytes are zero. */
 bool rf_all_zero(const void *bytes, size_t size);
 

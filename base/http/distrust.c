@@ -30,7 +30,7 @@ static const char *bare(const char *detail)
 {
     static const char *const prefixes[] = {"SSL certificate problem: ", "SSL: "};
     for (size_t i = 0; i < RF_COUNT(prefixes); i++)
-        if (strncmp(detail, prefixes[i], strlen(prefixes[i])) == 0)
+        if (rf_starts_with(detail, prefixes[i]))
             return detail + strlen(prefixes[i]);
     return detail;
 }

@@ -75,7 +75,7 @@ static const char *certificate_in(const struct curl_slist *fields)
 {
     static const char key[] = "Cert:"; /* CURLINFO_CERTINFO(3): beside what it says, the certificate itself */
     for (; fields; fields = fields->next)
-        if (strncmp(fields->data, key, strlen(key)) == 0)
+        if (rf_starts_with(fields->data, key))
             return fields->data + strlen(key);
     return NULL;
 }

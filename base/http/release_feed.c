@@ -249,10 +249,7 @@ int rf_feed_check_revocations(const rf_feed *feed, rf_error **err)
 
 static const json_t *find_app(const rf_feed *feed, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(feed->catalog); i++)
-        if (strcmp(rf_json_string(json_array_get(feed->catalog, i), "id") ?: "", name) == 0)
-            return json_array_get(feed->catalog, i);
-    return NULL;
+    return rf_json_find(feed->catalog, "id", name);
 }
 
 static const json_t *newer_release(const rf_feed *feed, const json_t *app, const char *platform, const char *known)
@@ -261,7 +258,7 @@ static const json_t *newer_release(const rf_feed *feed, const json_t *app, const
     for (size_t i = 0; i < json_array_size(releases); i++) {
         const json_t *release = json_array_get(releases, i);
         const char *version = rf_json_string(release, "version");
-        if (rf_version_is_final(version) && !json_is_true(json_object_get(release, "isNightly")) &&
+        if (rf_version_is_final(version) && !rf_json_true(release, "isNightly") &&
             rf_version_in_range(platform, rf_json_string(release, "platformVersionSpec") ?: "*") &&
             rf_version_in_range(rf_json_string(feed->settings, "php"),
                                 rf_json_string(release, "phpVersionSpec") ?: "*") &&

@@ -113,7 +113,7 @@ static void follow_run(struct rf_report_queue *queue, json_t *event)
 {
     const char *step = rf_json_string(event, "step");
     /* These stand alone. A run's `done` after each login would clear the last failed run at the receiver. */
-    if (step && strncmp(step, "audit/", strlen("audit/")) == 0)
+    if (step && rf_starts_with(step, "audit/"))
         return;
     bool last = !step && (has_state(event, "done") || has_state(event, "failed"));
     bool first = !step && has_state(event, "started");

@@ -26,7 +26,7 @@ static const char **environment(const char *const *additions, const char *withou
     for (; additions && *additions; additions++)
         *(const char **)rf_array_add(&env, &count, sizeof(*env)) = *additions;
     for (char **entry = environ; *entry; entry++)
-        if (!without || strncmp(*entry, without, strlen(without)) != 0)
+        if (!without || !rf_starts_with(*entry, without))
             *(const char **)rf_array_add(&env, &count, sizeof(*env)) = *entry;
     rf_array_add(&env, &count, sizeof(*env));
     return env;

@@ -43,6 +43,5 @@ json_t *rf_zpool_status(const char *pool, rf_error **err)
 bool rf_zpool_resilvers(const json_t *status)
 {
     const json_t *scan = json_object_get(status, "scan_stats");
-    return strcmp(rf_json_string(scan, "function") ?: "", "RESILVER") == 0 &&
-           strcmp(rf_json_string(scan, "state") ?: "", "SCANNING") == 0;
+    return rf_json_is(scan, "function", "RESILVER") && rf_json_is(scan, "state", "SCANNING");
 }

@@ -32,11 +32,6 @@ static void append_with_version(char **text, const char *line, const char *old, 
     rf_append(text, "%s\n", rest);
 }
 
-static bool starts_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 static void append_entry_line(char **text, const char *line, const struct rf_artefact *artefact, const char *version,
                               const char *sha256)
 {
@@ -45,11 +40,11 @@ static void append_entry_line(char **text, const char *line, const struct rf_art
     /* A downgrade must not silence the warning about an old pin. */
     const bool older = artefact->pinned && rf_version_compare(version, artefact->version) < 0;
     rf_autofree char *day = older ? rf_strdup(artefact->pinned) : rf_artefact_today();
-    if (starts_with(content, "sha256:"))
+    if (rf_starts_with(content, "sha256:"))
         rf_append(text, "%*ssha256: %s\n%*spinned: %s\n", indent, "", sha256, indent, "", day);
-    else if (starts_with(content, "version:") || strstr(content, "://"))
+    else if (rf_starts_with(content, "version:") || strstr(content, "://"))
         append_with_version(text, line, artefact->version, version);
-    else if (!starts_with(content, "pinned:"))
+    else if (!rf_starts_with(content, "pinned:"))
         rf_append(text, "%s\n", line);
 }
 
@@ -60,7 +55,7 @@ static char *fill_in(const char *manifest, const struct rf_artefact *artefact, c
     for (unsigned line = 1; line < artefact->line; line++)
         at = strchr(at, '\n') + 1;
     at += artefact->column - 1;
-    return starts_with(at, UNKNOWN)
+    return rf_starts_with(at, UNKNOWN)
                ? rf_format("%.*s%s%s", (int)(at - manifest), manifest, sha256, at + strlen(UNKNOWN))
                : rf_strdup(manifest);
 }
@@ -74,7 +69,7 @@ static char *rewrite(const char *manifest, const struct rf_artefact *artefact, c
     for (char *rest = copy, *line; (line = strsep(&rest, "\n")) && (rest || *line);)
         *(char **)rf_array_add(&lines, &count, sizeof(*lines)) = line;
     const size_t indent = first < count ? strspn(lines[first], " ") : 0;
-    if (first < count && !starts_with(lines[first] + indent, "sha256:"))
+    if (first < count && !rf_starts_with(lines[first] + indent, "sha256:"))
         return fill_in(manifest, artefact, sha256);
     while (first && first < count && (!*lines[first - 1] || strspn(lines[first - 1], " ") >= indent))
         first--;

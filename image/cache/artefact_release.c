@@ -52,7 +52,7 @@ static void adopt(const struct rf_followed *followed, const json_t *record)
 static bool supersedes(const json_t *record, const struct rf_followed *followed)
 {
     const char *version = rf_json_string(record, "version");
-    return strcmp(rf_json_string(record, "name") ?: "", followed->artefact->name) == 0 &&
+    return rf_json_is(record, "name", followed->artefact->name) &&
            rf_json_integer(record, "major", -1) == followed->major && rf_version_is_final(version) &&
            rf_json_string(record, "url") && rf_json_string(record, "sha256") && rf_json_string(record, "sha512") &&
            rf_version_compare(version, followed->artefact->version) > 0;
@@ -94,9 +94,8 @@ int rf_artefact_drop_damaged(struct rf_artefact_store *store, const struct rf_ar
         return 0;
     rf_artefact_piece(store, artefact, &piece);
     rf_remove_tree(piece.path, NULL);
-    rf_autofree char *why = rf_error_text(error);
-    return rf_fail(err, RF_FAILED, "the cached release %s is damaged, and cannot be replaced: %s", artefact->version,
-                   why);
+    return rf_fail_from(err, RF_FAILED, error, "the cached release %s is damaged, and cannot be replaced",
+                        artefact->version);
 }
 
 int rf_artefact_use_release(struct rf_artefact_store *store, const struct rf_followed *followed, const json_t *release,

@@ -36,10 +36,8 @@ int rf_artefact_confirm_nextcloud(rf_runner *runner, const char *app, const stru
     rf_autoerror rf_error *error = NULL;
     rf_autofree char *member = rf_feed_version_file(app);
     rf_autofree char *text = member_text(runner, path, member, &error);
-    if (!text) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_BAD_MACHINE, "cannot read the version in %s: %s", expected->file, why);
-    }
+    if (!text)
+        return rf_fail_from(err, RF_BAD_MACHINE, error, "cannot read the version in %s", expected->file);
     rf_autofree char *found = rf_feed_version_in(app, text);
     return compare(expected, found, err);
 }
@@ -67,7 +65,7 @@ static char *dolibarr_version(rf_runner *runner, const char *path)
 
 const char *rf_artefact_app(const struct rf_artefact *artefact)
 {
-    return strncmp(artefact->name, APP_PREFIX, strlen(APP_PREFIX)) == 0 ? artefact->name + strlen(APP_PREFIX) : NULL;
+    return rf_starts_with(artefact->name, APP_PREFIX) ? artefact->name + strlen(APP_PREFIX) : NULL;
 }
 
 int rf_artefact_confirm_version(rf_runner *runner, const struct rf_artefact *expected, const char *path, rf_error **err)

@@ -84,7 +84,7 @@ static int other_entry(const struct dirent *entry)
 {
     const char *name = entry->d_name;
     return strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && strcmp(name, lock_name) != 0 && !piece_name(name) &&
-           strncmp(name, new_prefix, strlen(new_prefix)) != 0;
+           !rf_starts_with(name, new_prefix);
 }
 
 static void free_names(struct dirent **names, int count)
@@ -116,7 +116,7 @@ static int remove_new(const char *cache, rf_error **err)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", cache);
     for (struct dirent *entry; (entry = readdir(directory));) {
         rf_autofree char *path = rf_format("%s/%s", cache, entry->d_name);
-        if (strncmp(entry->d_name, new_prefix, strlen(new_prefix)) == 0 && rf_remove_tree(path, err) < 0)
+        if (rf_starts_with(entry->d_name, new_prefix) && rf_remove_tree(path, err) < 0)
             return -1;
     }
     return 0;
@@ -151,7 +151,7 @@ static bool wanted(const char *name, const struct rf_piece *const *pieces, size_
 static bool is_spared(const char *entry, const char *const *names)
 {
     for (; *names; names++)
-        if (strncmp(entry, *names, strlen(*names)) == 0 && entry + strlen(*names) == strrchr(entry, '-'))
+        if (rf_starts_with(entry, *names) && entry + strlen(*names) == strrchr(entry, '-'))
             return true;
     return false;
 }

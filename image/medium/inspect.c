@@ -190,7 +190,7 @@ static void append_custom(char **text, const json_t *custom)
         rf_append(text, "profile     from %s\n", rf_json_string(custom, "profile_url"));
     else if (strcmp(state, "damaged") == 0)
         rf_append(text, "profile     damaged: %s\n", rf_json_string(custom, "message"));
-    else if (!json_is_true(json_object_get(profile, "valid")))
+    else if (!rf_json_true(profile, "valid"))
         rf_append(text, "profile     %s, embedded, NOT VALID for this version\n", rf_json_string(profile, "name"));
     else
         rf_append(text, "profile     %s, embedded: node %s, %zu guest(s)\n", rf_json_string(profile, "name"),
@@ -203,7 +203,7 @@ static void append_ca(char **text, const json_t *list)
     const json_t *certificate;
     json_array_foreach(list, index, certificate)
     {
-        const char *word = json_is_true(json_object_get(certificate, "expired")) ? "EXPIRED" : "until";
+        const char *word = rf_json_true(certificate, "expired") ? "EXPIRED" : "until";
         rf_append(text, "trusts      %s, %s %s\n", rf_json_string(certificate, "subject"), word,
                   rf_json_string(certificate, "until"));
     }
@@ -241,10 +241,10 @@ char *rf_image_inspect_text(const json_t *inspected)
     append_custom(&text, json_object_get(inspected, "custom"));
     append_delivery(&text, json_object_get(inspected, "custom"));
     append_ca(&text, json_object_get(json_object_get(inspected, "custom"), "ca"));
-    if (json_is_true(json_object_get(json_object_get(inspected, "custom"), "state_key")))
+    if (rf_json_true(json_object_get(inspected, "custom"), "state_key"))
         rf_append(&text, "SECRET      contains the key to a node's state backup (node.restore); delete this ISO after "
                          "installation\n");
-    if (json_is_true(json_object_get(json_object_get(inspected, "custom"), "ticket")))
+    if (rf_json_true(json_object_get(inspected, "custom"), "ticket"))
         rf_append(&text, "SECRET      contains a cluster ticket; keep this ISO private until the node has joined\n");
     const char *arguments = rf_json_string(json_object_get(inspected, "custom"), "kernel_arguments");
     if (arguments)
@@ -262,7 +262,7 @@ char *rf_image_inspect_text(const json_t *inspected)
         rf_append(&text, "artefact    %s %s, for %s: %s\n", text_or(artefact, "name"), text_or(artefact, "version"),
                   text_or(artefact, "recipes"), text_or(artefact, "state"));
     }
-    if (json_is_true(json_object_get(inspected, "verified")))
+    if (rf_json_true(inspected, "verified"))
         rf_append(&text, "verified    all payload checksums are correct\n");
     return text;
 }

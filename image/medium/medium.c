@@ -108,7 +108,7 @@ bool rf_medium_named(char *const *names, const char *name)
 bool rf_medium_common(const char *path)
 {
     static const char images[] = RF_MEDIUM_GUESTS_DIR "/", base[] = RF_MEDIUM_GUESTS_DIR "/" RF_GUEST_BASE_PREFIX;
-    return strncmp(path, images, strlen(images)) != 0 || strncmp(path, base, strlen(base)) == 0;
+    return !rf_starts_with(path, images) || rf_starts_with(path, base);
 }
 
 static void free_state(XXH3_state_t **state)

@@ -83,7 +83,7 @@ int rf_netboot_open(const char *iso, rf_netboot **ret_boot, rf_error **err)
         return -1;
     for (size_t i = 0; i < boot->medium->payloads_count; i++) {
         const char *path = boot->medium->payloads[i].path;
-        if (strncmp(path, images, strlen(images)) == 0 &&
+        if (rf_starts_with(path, images) &&
             locate(boot, path, rf_array_add(&boot->images, &boot->images_count, sizeof(*boot->images)), err) < 0)
             return -1;
     }

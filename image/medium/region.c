@@ -194,10 +194,8 @@ int rf_region_read(const char *path, struct rf_region *ret_region, rf_error **er
     rf_autosecret char *bytes = NULL;
     size_t size;
     rf_autoerror rf_error *error = NULL;
-    if (rf_read_file(path, RF_REGION_SIZE, &bytes, &size, &error) < 0) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_BAD_PROFILE, "%s", why);
-    }
+    if (rf_read_file(path, RF_REGION_SIZE, &bytes, &size, &error) < 0)
+        return rf_fail_as(err, RF_BAD_PROFILE, error);
     return rf_region_parse(bytes, size, ret_region, err) < 0 ? rf_wrap(err, "%s", path) : 0;
 }
 

@@ -98,7 +98,7 @@ static void add_artefact(json_t *document, const json_t *iso, const json_t *arte
     const char *name = rf_json_string(artefact, "name") ?: UNKNOWN,
                *version = rf_json_string(artefact, "version") ?: "-";
     const char *sha256 = rf_json_string(artefact, "sha256") ?: "";
-    const bool included = strcmp(rf_json_string(artefact, "state") ?: "", "included") == 0;
+    const bool included = rf_json_is(artefact, "state", "included");
     json_t *package = add_related(document, iso, included ? "CONTAINS" : "DEPENDS_ON", name, version);
     rf_autofree char *url = NULL;
     append_part(&url, "pkg:generic/", name);

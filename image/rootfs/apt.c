@@ -153,7 +153,7 @@ static char *os_release(const char *sysroot, const char *name)
     if (rf_read_file(path, SOURCES_MAX, &text, NULL, NULL) < 0)
         return NULL;
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
-        if (strncmp(line, name, strlen(name)) == 0) {
+        if (rf_starts_with(line, name)) {
             char *value = line + strlen(name);
             value += strspn(value, "\"'");
             return strndup(value, strcspn(value, "\"'"));

@@ -46,11 +46,6 @@ static void add(const char ***argv, size_t *count, const char *word)
  */
 enum { LINES_MAX = 12, LAST_LINES = 3, WORDS_BEFORE = 2, LINE_LENGTH = 300 };
 
-static bool begins(const char *line, const char *start)
-{
-    return strncmp(line, start, strlen(start)) == 0;
-}
-
 static bool about_a_key(const char *line)
 {
     return strstr(line, "NO_PUBKEY") || strstr(line, "Missing key") || strstr(line, "public key is not available");
@@ -58,8 +53,9 @@ static bool about_a_key(const char *line)
 
 static bool is_error(const char *line)
 {
-    return begins(line, "E: ") || begins(line, "dpkg: error") || begins(line, "The following packages have unmet") ||
-           (begins(line, "W: ") && about_a_key(line));
+    return rf_starts_with(line, "E: ") || rf_starts_with(line, "dpkg: error") ||
+           rf_starts_with(line, "The following packages have unmet") ||
+           (rf_starts_with(line, "W: ") && about_a_key(line));
 }
 
 struct said {
@@ -81,7 +77,7 @@ static struct said said_in(char *text)
     struct said said = {0};
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
         line[strcspn(line, "\r")] = '\0';
-        if (line[strspn(line, " \t")] && !begins(line, "I: ") && !repeated(&said, line))
+        if (line[strspn(line, " \t")] && !rf_starts_with(line, "I: ") && !repeated(&said, line))
             *(char **)rf_array_add(&said.lines, &said.count, sizeof(*said.lines)) = line;
     }
     return said;
@@ -94,7 +90,7 @@ static void mark(const struct said *said, bool *worth)
         const char *line = said->lines[i];
         inside = is_error(line) || (inside && line[0] == ' ');
         worth[i] = inside || i + LAST_LINES >= said->count;
-        for (size_t before = 1; begins(line, "dpkg: error") && before <= WORDS_BEFORE && before <= i; before++)
+        for (size_t before = 1; rf_starts_with(line, "dpkg: error") && before <= WORDS_BEFORE && before <= i; before++)
             worth[i - before] = true;
     }
 }

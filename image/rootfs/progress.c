@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "image/rootfs/progress.h"
 
+#include "base/core/memory.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -45,7 +47,7 @@ static void apt_line(struct rf_progress_apt *self)
     if (sscanf(self->line, "%u upgraded, %u newly installed", &upgraded, &installed) == 2)
         self->packages = upgraded + installed;
     for (size_t i = 0; i < RF_COUNT(counted); i++)
-        self->steps += strncmp(self->line, counted[i], strlen(counted[i])) == 0;
+        self->steps += rf_starts_with(self->line, counted[i]);
 }
 
 void rf_progress_apt(void *data, const char *text, size_t size)

@@ -163,7 +163,7 @@ static bool is_word_of_choice(const char *word, size_t length)
 {
     static const char *const words[] = {RF_CHOSEN_WORD "=", RF_TRIAL_WORD "=", RF_FALLBACK_WORD "="};
     for (size_t i = 0; i < RF_COUNT(words); i++)
-        if (length >= strlen(words[i]) && strncmp(word, words[i], strlen(words[i])) == 0)
+        if (length >= strlen(words[i]) && rf_starts_with(word, words[i]))
             return true;
     return false;
 }

@@ -93,8 +93,7 @@ unsigned rf_guest_state_holder(const char *root)
 static unsigned source_of(const char *top, const char *root, const rf_roots *roots)
 {
     rf_autojson json_t *recorded = holder(root);
-    const bool first_boot =
-        rf_roots_on_trial(roots) && strcmp(rf_json_string(recorded, "trial") ?: "", roots->choice.trial) != 0;
+    const bool first_boot = rf_roots_on_trial(roots) && !rf_json_is(recorded, "trial", roots->choice.trial);
     if (first_boot && !fetches(top, roots->choice.before))
         return roots->choice.before;
     return rf_guest_state_holder(root);

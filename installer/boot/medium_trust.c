@@ -3,6 +3,7 @@
 
 #include "base/core/digest.h"
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "image/medium/medium.h"
@@ -53,10 +54,9 @@ static int check_payloads(const rf_medium *manifest, const char *medium, rf_erro
 static int check_additions(const rf_medium *manifest, const char *medium, rf_error **err)
 {
     rf_autofree char *directory = rf_format("%s" RF_MEDIUM_GUESTS_DIR, medium);
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format(RF_MEDIUM_GUESTS_DIR "/%s", entry->d_name);
-        if (entry->d_name[strspn(entry->d_name, ".")] && !rf_medium_payload(manifest, path))
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        rf_autofree char *path = rf_format(RF_MEDIUM_GUESTS_DIR "/%s", entry.name);
+        if (entry.name[strspn(entry.name, ".")] && !rf_medium_payload(manifest, path))
             return rf_fail(err, RF_BAD_MACHINE, "%s was added after the ISO was signed", rf_printable(path));
     }
     return 0;

@@ -52,7 +52,7 @@ static int require(const struct system *system, rf_error **err)
             return rf_fail(
                 err, RF_BAD_MACHINE,
                 "that system lacks %s, which pool %s needs; use an ISO from 'richtfest image build --with %s'", package,
-                name, rf_pool_text(pool, "kind"));
+                name, rf_json_field(pool, "kind"));
     }
     return 0;
 }

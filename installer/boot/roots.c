@@ -192,10 +192,9 @@ int rf_root_note(const char *top, const struct rf_root *root, rf_error **err)
     rf_autofree char *directory = rf_format("%s" RF_NODE_DIR "/" RF_ROOTS_DIR, top);
     rf_autofree char *path = note_path(top, root->number);
     rf_autojson json_t *note = note_json(root);
-    rf_autofree char *text = rf_json_text(note);
     if (rf_make_dirs(directory, 0755, err) < 0)
         return -1;
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, note, err);
 }
 
 int rf_roots_choose(const char *top, const char *node_id, const char *system_uuid, const struct rf_boot_choice *choice,

@@ -83,7 +83,7 @@ char *rf_roots_news(const json_t *roots)
 {
     char *text = rf_strdup("");
     const json_int_t running = rf_json_integer(roots, "running", 0), chosen = rf_json_integer(roots, "default", 0);
-    const bool on_trial = json_is_true(json_object_get(roots, "on_trial"));
+    const bool on_trial = rf_json_true(roots, "on_trial");
     if (on_trial && running == chosen)
         rf_append(&text, "Boot environment %lld is running with boot counting; it is not marked good yet.\n",
                   (long long)running);

@@ -56,7 +56,7 @@ static int listing_read(rf_runner *runner, struct listing *listing, rf_error **e
     if (rf_run_output(runner, RF_ARGV("efibootmgr", "--verbose"), &listing->text, err) < 0)
         return -1;
     for (char *rest = listing->text, *line; (line = strsep(&rest, "\n"));) {
-        if (strncmp(line, ORDER, strlen(ORDER)) == 0)
+        if (rf_starts_with(line, ORDER))
             listing->order = line + strlen(ORDER);
         else
             parse_entry(listing, line);
@@ -113,7 +113,7 @@ static int create(rf_runner *runner, const struct listing *listing, const struct
 /* Would the firmware stop at this entry, in a shell or in another system on a fixed disk? */
 static bool competes(const struct entry *entry)
 {
-    if (!entry->active || strncmp(entry->label, LABEL, strlen(LABEL)) == 0)
+    if (!entry->active || rf_starts_with(entry->label, LABEL))
         return false;
     const bool removable = strstr(entry->path, "USB(") || strstr(entry->path, "CDROM(");
     return strcasestr(entry->label, "shell") || (strstr(entry->path, "HD(") && !removable);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest apply: walks the plan. The installer, the node's convergence and repairs all are this. */
+#include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
@@ -155,8 +156,7 @@ static int check_replaced(const char *expected, rf_error **err)
     rf_drift_own_digest(stored, own);
     if (strcmp(expected, whole) == 0 || strcmp(expected, own) == 0)
         return 0;
-    return rf_fail(err, RF_BAD_MACHINE,
-                   "the node's profile has changed since the plan; review it with 'richtfest fleet pull'");
+    return rf_fail(err, RF_BAD_MACHINE, "the node's " RF_PROFILE_CHANGED "; review it with 'richtfest fleet pull'");
 }
 
 /* Two runs at once would take each other's half-made guests for their own. What is wrong with the profile is said without waiting; one that was

@@ -42,7 +42,7 @@ static int unknown(const struct rf_option *known, size_t count, const char *type
     size_t begun = 0;
     for (size_t i = 0; i < count; i++) {
         names[i] = known[i].name;
-        begun += strncmp(known[i].name, word + 2, strlen(word + 2)) == 0;
+        begun += rf_starts_with(known[i].name, word + 2);
     }
     if (begun > 1)
         return rf_fail(err, RF_USAGE, "option `%s` is ambiguous; use its full name", word);

@@ -165,7 +165,7 @@ static void add_peers(struct rf_step_env *env, json_t *pinned, json_t *newest)
     json_object_foreach(newest, name, content)
     {
         const json_t *known = json_object_get(pinned, name);
-        if (!known && same_vpn && strncmp(name, "vpn/", strlen("vpn/")) == 0) {
+        if (!known && same_vpn && rf_starts_with(name, "vpn/")) {
             json_object_set(pinned, name, content);
             rf_step_note(env, "%s is newer than the export and comes from the repository", name);
         } else if (!json_equal(known, content)) {

@@ -80,9 +80,8 @@ static enum rf_probe state_probe(struct rf_step_env *env, const void *arg, rf_er
 static int save_machine(const rf_deploy *deploy, rf_error **err)
 {
     rf_autojson json_t *json = rf_machine_to_json(deploy->machine);
-    rf_autofree char *text = rf_json_text(json);
     rf_autofree char *path = rf_deploy_state(deploy, "/machine.json");
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, json, err);
 }
 
 /* Kept from an earlier root where there was one, else random, and put into the new root (machine-id(5)). */

@@ -97,7 +97,7 @@ static void dav_steps(struct rf_html *html, const json_t *guest)
     rf_html_element(html, "h3", guest, "Calendars and contacts (CalDAV, CardDAV): {name}",
                     "Kalender und Kontakte (CalDAV, CardDAV): {name}");
     rf_html_element(html, "p", guest, "Server URL: `{dav_url}`", "Server-URL: `{dav_url}`");
-    if (json_is_true(json_object_get(guest, "two_factor")))
+    if (rf_json_true(guest, "two_factor"))
         app_password_hint(html, guest);
     else
         login_hint(html, "p", guest);
@@ -121,7 +121,7 @@ static void dav_steps(struct rf_html *html, const json_t *guest)
 
 static void resolver_steps(struct rf_html *html, const json_t *join)
 {
-    const bool on_lan = json_is_true(json_object_get(join, "lan"));
+    const bool on_lan = rf_json_true(join, "lan");
     if (on_lan && rf_json_string(join, "lan_address"))
         rf_html_element(html, "li", join, "In the server's LAN, make `{lan_address}` the PC's only DNS server.",
                         "Tragen Sie im LAN des Servers `{lan_address}` als einzigen DNS-Server des PCs ein.");

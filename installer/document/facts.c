@@ -198,8 +198,7 @@ static json_t *guest_facts(const struct rf_node_guest *guest)
     rf_autofree char *rdp_lan =
         !guest->asked->lan.router && rf_lan_opens_tcp(guest, RDP_PORT) ? rf_guest_lan_address(guest) : NULL;
     json_object_set_new(facts, "rdp_lan", rdp_lan ? json_string(rdp_lan) : json_null());
-    json_object_set_new(facts, "two_factor",
-                        json_boolean(json_is_true(json_object_get(guest->settings, "two_factor"))));
+    json_object_set_new(facts, "two_factor", json_boolean(rf_json_true(guest->settings, "two_factor")));
     return facts;
 }
 

@@ -25,7 +25,7 @@ static void drive_steps(struct rf_html *html, const json_t *domain)
     json_t *drive;
     json_array_foreach(drives, index, drive)
     {
-        if (json_is_true(json_object_get(drive, "personal")))
+        if (rf_json_true(drive, "personal"))
             rf_html_element(html, "li", drive, "Your private folder is in `\\\\{server}\\{share}`.",
                             "Ihr persönlicher Ordner liegt in `\\\\{server}\\{share}`.");
         else
@@ -39,10 +39,10 @@ static void drive_steps(struct rf_html *html, const json_t *domain)
     if (strcmp(route, "none") == 0)
         rf_html_element(html, "li", NULL, "No PC can reach these drives directly.",
                         "Kein PC erreicht diese Laufwerke direkt.");
-    if (json_array_size(drives) && json_is_true(json_object_get(domain, "desktop")))
+    if (json_array_size(drives) && rf_json_true(domain, "desktop"))
         rf_html_element(html, "li", NULL, "On a remote desktop, your drives are in the folder `Drives`.",
                         "Auf dem Remotedesktop liegen Ihre Laufwerke im Ordner `Drives`.");
-    if (json_array_size(drives) && json_is_true(json_object_get(domain, "recycle_bin")))
+    if (json_array_size(drives) && rf_json_true(domain, "recycle_bin"))
         rf_html_element(html, "li", NULL, "Look for a deleted file in the drive's folder `Recycle Bin`.",
                         "Suchen Sie eine gelöschte Datei im Ordner `Recycle Bin` des Laufwerks.");
 }
@@ -67,8 +67,7 @@ static void domain_steps(struct rf_html *html, const json_t *domain)
 void rf_document_office(struct rf_html *html, const json_t *facts)
 {
     const json_t *office = json_object_get(facts, "office");
-    const bool users = json_is_true(json_object_get(office, "users")),
-               vpn = json_is_object(json_object_get(facts, "vpn"));
+    const bool users = rf_json_true(office, "users"), vpn = json_is_object(json_object_get(facts, "vpn"));
     const json_t *domains = json_object_get(office, "domains");
     rf_html_element(html, "h2", NULL, "Daily tasks", "Aufgaben im Alltag");
     rf_html_raw(html, "<ul>\n");

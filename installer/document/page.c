@@ -125,7 +125,7 @@ static void applications(struct rf_html *html, const json_t *facts)
         return;
     rf_html_element(html, "h2", NULL, "Applications", "Anwendungen");
     rf_html_table(html, url_columns, published);
-    if (strcmp(rf_json_string(facts, "tls"), "own") == 0)
+    if (rf_json_is(facts, "tls", "own"))
         rf_html_element(html, "p", NULL,
                         "The certificates come from the server's own CA. Import "
                         "`/etc/richtfest/proxy/devices.pem` from the server as a trusted root certificate on every "
@@ -169,10 +169,10 @@ static void guest_notes(struct rf_html *html, const json_t *guest)
                         "is backed up separately.",
                         "{name} verwaltet einen Docker Swarm mit den Workern {workers}. Jeder Gast hat eigene Volumes "
                         "und wird einzeln gesichert.");
-    if (json_is_true(json_object_get(guest, "router")))
+    if (rf_json_true(guest, "router"))
         rf_html_element(html, "p", guest, "{name} is a router. While it is off, its LAN has no connection through it.",
                         "{name} ist ein Router. Solange er aus ist, hat sein LAN über ihn keine Verbindung.");
-    if (json_is_true(json_object_get(guest, "own_system")))
+    if (rf_json_true(guest, "own_system"))
         rf_html_element(html, "p", guest,
                         "{name} has its own operating system, whose updates and licences an administrator manages.",
                         "{name} hat ein eigenes Betriebssystem, dessen Updates und Lizenzen ein Administrator "
@@ -215,7 +215,7 @@ static void administration(struct rf_html *html, const json_t *node)
         "Melden Sie sich mit `ssh ADMIN@{ssh_host}` und Ihrem SSH-Schlüssel an. `sudo richtfest status` "
         "prüft den Server. `sudo richtfest secrets show` gibt die Startpasswörter aus, verschlüsselt für "
         "die Schlüssel der Administratoren.");
-    if (json_is_true(json_object_get(node, "cockpit_tunnel")))
+    if (rf_json_true(node, "cockpit_tunnel"))
         rf_html_element(html, "p", node,
                         "The web interface needs an SSH tunnel: `ssh -L 9090:localhost:9090 ADMIN@{ssh_host}`.",
                         "Die Weboberfläche benötigt einen SSH-Tunnel: `ssh -L 9090:localhost:9090 ADMIN@{ssh_host}`.");
@@ -223,7 +223,7 @@ static void administration(struct rf_html *html, const json_t *node)
 
 static void title(struct rf_html *html, const char *tag, const json_t *facts)
 {
-    if (json_is_true(json_object_get(facts, "preview")))
+    if (rf_json_true(facts, "preview"))
         rf_html_element(html, tag, facts, "Preview of the server hand-over: {customer}",
                         "Vorschau der Serverübergabe: {customer}");
     else
@@ -253,7 +253,7 @@ char *rf_document_page(const json_t *facts, enum rf_language language)
     title(&html, "title", facts);
     rf_html_raw(&html, "</head>\n<body>\n");
     title(&html, "h1", facts);
-    if (json_is_true(json_object_get(facts, "preview")))
+    if (rf_json_true(facts, "preview"))
         preview_notice(&html);
     rf_html_element(&html, "p", facts,
                     "As of {date}, Richtfest {version}. This document contains no passwords or private keys.",

@@ -172,9 +172,9 @@ void rf_document_recovery(struct rf_html *html, const json_t *facts)
     rf_html_element(html, "h2", NULL, "Recovery", "Wiederherstellung");
     if (json_is_object(backup))
         restore_steps(html);
-    if (strcmp(rf_json_string(hardware, "raid"), "single") != 0)
+    if (!rf_json_is(hardware, "raid", "single"))
         disk_steps(html);
-    if (json_is_true(json_object_get(hardware, "encrypted")))
+    if (rf_json_true(hardware, "encrypted"))
         unlock_steps(html, node);
     disaster_steps(html, node, json_is_object(backup));
 }

@@ -84,8 +84,7 @@ int rf_delivery_read_signature(const char *profile_path, const char *path, char 
         return 0;
     if (rf_read_file(path ? path : beside, RF_SIGNATURE_MAX, ret_signature, NULL, &error) == 0)
         return 0;
-    rf_autofree char *why = rf_error_text(error);
-    return rf_fail(err, RF_BAD_PROFILE, "cannot read the signature: %s", why);
+    return rf_fail_from(err, RF_BAD_PROFILE, error, "cannot read the signature");
 }
 
 int rf_delivery_verify_file(const char *path, const rf_profile *profile, const char *medium, rf_error **err)

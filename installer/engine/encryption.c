@@ -189,7 +189,7 @@ bool rf_encryption_well(const json_t *encryption)
 {
     if (!json_is_object(encryption))
         return true;
-    return json_is_true(json_object_get(encryption, "open")) && !is_private(encryption, "missing") &&
+    return rf_json_true(encryption, "open") && !is_private(encryption, "missing") &&
            !rf_json_string(encryption, "missing");
 }
 
@@ -202,12 +202,11 @@ char *rf_encryption_text(const json_t *encryption)
                                                         : "The guests are waiting";
     if (!json_is_object(encryption))
         return text;
-    rf_append(&text, "Encryption of array data: %s; keys:",
-              json_is_true(json_object_get(encryption, "open")) ? "open" : "LOCKED");
+    rf_append(&text, "Encryption of array data: %s; keys:", rf_json_true(encryption, "open") ? "open" : "LOCKED");
     for (size_t i = 0; i < json_array_size(keys); i++)
         rf_append(&text, "%s %s", i ? "," : "", json_string_value(json_array_get(keys, i)));
     rf_append(&text, "%s\n", json_array_size(keys) ? "" : " none could be read");
-    if (!json_is_true(json_object_get(encryption, "open")))
+    if (!rf_json_true(encryption, "open"))
         rf_append(&text,
                   "  %s for it to be unlocked%s%s\n"
                   "  Run `richtfest unlock` with the recovery key (`richtfest secrets show storage/data`).\n",

@@ -20,47 +20,32 @@ enum {
 #define CHECK(name)                                                                                                    \
     static void name(const json_t *item, __attribute__((unused)) const json_t *report, struct rf_finding *finding)
 
-static const char *text_of(const json_t *object, const char *key)
-{
-    return rf_json_string(object, key) ?: "";
-}
-
-static bool is_true(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
-static bool is_false(const json_t *object, const char *key)
-{
-    return json_is_false(json_object_get(object, key));
-}
-
 CHECK(network_down)
 {
-    finding->delay = is_true(item, "cluster_services") ? CONFIRM_SECONDS : 0;
-    if (is_false(item, "healthy"))
-        finding->message = rf_format("network: %s", text_of(item, "problem"));
+    finding->delay = rf_json_true(item, "cluster_services") ? CONFIRM_SECONDS : 0;
+    if (rf_json_false(item, "healthy"))
+        finding->message = rf_format("network: %s", rf_json_field(item, "problem"));
 }
 
 CHECK(membership_unconfirmed)
 {
-    if (is_false(item, "healthy"))
-        finding->message = rf_format("cluster membership: %s", text_of(item, "problem"));
+    if (rf_json_false(item, "healthy"))
+        finding->message = rf_format("cluster membership: %s", rf_json_field(item, "problem"));
 }
 
 static bool mesh_disconnected(const json_t *report, const char *node)
 {
     const json_t *mesh = json_object_get(json_object_get(report, "network"), "mesh");
     for (size_t i = 0; i < json_array_size(mesh); i++)
-        if (strcmp(text_of(json_array_get(mesh, i), "node"), node) == 0)
-            return is_false(json_array_get(mesh, i), "connected");
+        if (rf_json_is(json_array_get(mesh, i), "node", node))
+            return rf_json_false(json_array_get(mesh, i), "connected");
     return false;
 }
 
 CHECK(member_unreachable)
 {
-    const char *node = text_of(item, "node");
-    if (is_false(item, "reachable"))
+    const char *node = rf_json_field(item, "node");
+    if (rf_json_false(item, "reachable"))
         finding->message = rf_format("cluster member %s is unreachable; see 'sudo richtfest status --cluster'", node);
     else if (mesh_disconnected(report, node))
         finding->message =
@@ -69,16 +54,16 @@ CHECK(member_unreachable)
 
 CHECK(quorum_lost)
 {
-    if (is_false(item, "majority"))
+    if (rf_json_false(item, "majority"))
         finding->message = rf_strdup("this node reaches no majority of the cluster: the configuration cannot change");
 }
 
 CHECK(witness_lost)
 {
-    if (is_false(item, "votes"))
+    if (rf_json_false(item, "votes"))
         finding->message = rf_format("the witness at %s does not vote, so the loss of a node would stop all highly "
                                      "available guests; check that it is running and reachable",
-                                     text_of(item, "endpoint"));
+                                     rf_json_field(item, "endpoint"));
 }
 
 CHECK(booted_from_stale_disk)
@@ -89,18 +74,18 @@ CHECK(booted_from_stale_disk)
 
 CHECK(disk_unbootable)
 {
-    if (!is_true(item, "well"))
+    if (!rf_json_true(item, "well"))
         finding->message =
             rf_format("disk %lld (%s) cannot boot the node on its own: %s", rf_json_integer(item, "member", 0),
-                      rf_json_string(item, "identity") ?: "missing", text_of(item, "why"));
+                      rf_json_string(item, "identity") ?: "missing", rf_json_field(item, "why"));
 }
 
 CHECK(smart_warning)
 {
-    finding->fails = is_false(item, "passed");
+    finding->fails = rf_json_false(item, "passed");
     if (rf_json_string(item, "warning"))
-        finding->message = rf_format("replace disk %s (%s): %s", text_of(item, "name"), text_of(item, "identity"),
-                                     text_of(item, "warning"));
+        finding->message = rf_format("replace disk %s (%s): %s", rf_json_field(item, "name"),
+                                     rf_json_field(item, "identity"), rf_json_field(item, "warning"));
 }
 
 CHECK(array_degraded)
@@ -108,9 +93,10 @@ CHECK(array_degraded)
     rf_autojson json_t *alone = json_pack("[O]", item);
     rf_autofree char *failed = rf_update_names(json_object_get(item, "failed"));
     if (!rf_arrays_well(alone))
-        finding->message = rf_format("array %s needs attention: it is %s, with %lld of %lld members working%s%s",
-                                     text_of(item, "name"), text_of(item, "state"), rf_json_integer(item, "working", 0),
-                                     rf_json_integer(item, "members", 0), *failed ? "; faulty: " : "", failed);
+        finding->message =
+            rf_format("array %s needs attention: it is %s, with %lld of %lld members working%s%s",
+                      rf_json_field(item, "name"), rf_json_field(item, "state"), rf_json_integer(item, "working", 0),
+                      rf_json_integer(item, "members", 0), *failed ? "; faulty: " : "", failed);
 }
 
 CHECK(array_missing)
@@ -124,12 +110,12 @@ CHECK(encryption_locked)
 {
     if (!rf_encryption_well(item))
         finding->message = rf_format("the encrypted volumes are %s; run 'sudo richtfest unlock'",
-                                     is_true(item, "open") ? "not mounted" : "locked");
+                                     rf_json_true(item, "open") ? "not mounted" : "locked");
 }
 
 CHECK(images_unmounted)
 {
-    if (is_true(item, "unmounted"))
+    if (rf_json_true(item, "unmounted"))
         finding->message = rf_strdup("the images volume is not mounted; see 'systemctl status "
                                      "var-lib-libvirt-images.mount'");
 }
@@ -154,41 +140,41 @@ CHECK(images_full)
 CHECK(guests_unknown)
 {
     if (rf_json_string(item, "error"))
-        finding->message = rf_format("the guests cannot be checked: %s", text_of(item, "error"));
+        finding->message = rf_format("the guests cannot be checked: %s", rf_json_field(item, "error"));
 }
 
 CHECK(guest_unhealthy)
 {
-    if (!is_false(item, "healthy") || is_true(item, "stale"))
+    if (!rf_json_false(item, "healthy") || rf_json_true(item, "stale"))
         return;
     if (rf_json_string(item, "outage")) {
-        finding->message = rf_format("guest %s", text_of(item, "outage"));
+        finding->message = rf_format("guest %s", rf_json_field(item, "outage"));
         return;
     }
     finding->delay = TRANSITION_SECONDS;
-    finding->message = rf_format("guest %s is unhealthy: %s", text_of(item, "name"),
+    finding->message = rf_format("guest %s is unhealthy: %s", rf_json_field(item, "name"),
                                  rf_json_string(item, "cause") ?: "see 'sudo richtfest status'");
 }
 
 CHECK(guest_unchecked)
 {
     finding->delay = STALE_SECONDS;
-    if (is_true(item, "stale"))
+    if (rf_json_true(item, "stale"))
         finding->message = rf_format("guest %s has had no recent check; run 'sudo richtfest status', and see "
                                      "'journalctl -u richtfest-watch -u richtfest-logins'",
-                                     text_of(item, "name"));
+                                     rf_json_field(item, "name"));
 }
 
 CHECK(certificate_overdue)
 {
     if (rf_json_string(item, "certificate_warning"))
-        finding->message = rf_strdup(text_of(item, "certificate_warning"));
+        finding->message = rf_strdup(rf_json_field(item, "certificate_warning"));
 }
 
 static bool has_reason(const json_t *verdict, const char *const *reasons)
 {
     for (; *reasons; reasons++)
-        if (strcmp(text_of(verdict, "reason"), *reasons) == 0)
+        if (rf_json_is(verdict, "reason", *reasons))
             return true;
     return false;
 }
@@ -199,15 +185,15 @@ CHECK(guest_unprotected)
     static const char *const starting[] = {"not-running", "standby-not-ready", NULL};
     static const char *const off[] = {"not-running", "no-current-replica", NULL}, *const resync[] = {"resync", NULL};
     const json_t *verdict = json_object_get(item, "ha");
-    if (!is_false(verdict, "protected") || strcmp(text_of(verdict, "reason"), "stopped") == 0)
+    if (!rf_json_false(verdict, "protected") || rf_json_is(verdict, "reason", "stopped"))
         return;
     finding->delay = has_reason(verdict, planned)    ? TRANSITION_SECONDS
                      : has_reason(verdict, starting) ? CONFIRM_SECONDS
                                                      : 0;
-    finding->message = rf_format("highly available guest %s %s: %s", text_of(item, "name"),
+    finding->message = rf_format("highly available guest %s %s: %s", rf_json_field(item, "name"),
                                  has_reason(verdict, off) ? "is not running" : "cannot fail over",
                                  has_reason(verdict, resync) ? "a replica is resynchronizing" /* no percentage */
-                                                             : text_of(verdict, "detail"));
+                                                             : rf_json_field(verdict, "detail"));
 }
 
 CHECK(replica_full)
@@ -215,25 +201,26 @@ CHECK(replica_full)
     if (rf_json_string(json_object_get(item, "ha"), "growth_error"))
         finding->message = rf_format("the replicated volume of guest %s is filling up and cannot be enlarged; "
                                      "'sudo richtfest status' shows the cause",
-                                     text_of(item, "name"));
+                                     rf_json_field(item, "name"));
 }
 
 CHECK(job_failed)
 {
     if (json_object_get(item, "failure")) /* the cause may differ with each hourly attempt */
-        finding->message = rf_format("job %s failed; 'sudo richtfest status' shows the cause", text_of(item, "id"));
+        finding->message =
+            rf_format("job %s failed; 'sudo richtfest status' shows the cause", rf_json_field(item, "id"));
 }
 
 CHECK(job_overdue)
 {
-    if (is_true(item, "overdue"))
-        finding->message = rf_format("job %s is overdue", text_of(item, "id"));
+    if (rf_json_true(item, "overdue"))
+        finding->message = rf_format("job %s is overdue", rf_json_field(item, "id"));
 }
 
 CHECK(update_failed)
 {
-    if (is_true(item, "automatic") && rf_json_string(item, "error"))
-        finding->message = rf_format("the node's update failed: %s", text_of(item, "error"));
+    if (rf_json_true(item, "automatic") && rf_json_string(item, "error"))
+        finding->message = rf_format("the node's update failed: %s", rf_json_field(item, "error"));
 }
 
 static bool lists(const json_t *item, const char *key, const json_t *name)
@@ -256,8 +243,8 @@ CHECK(update_held)
             json_array_append(held, name);
     }
     rf_autofree char *names = rf_update_names(held);
-    if (is_true(item, "automatic") && *names && !is_true(item, "installing") && !rf_json_string(item, "error") &&
-        !rf_json_string(item, "postponed"))
+    if (rf_json_true(item, "automatic") && *names && !rf_json_true(item, "installing") &&
+        !rf_json_string(item, "error") && !rf_json_string(item, "postponed"))
         finding->message = rf_format("updates are held back: %s; unless they are on hold, 'sudo apt upgrade' installs "
                                      "them, also those that are not from Debian",
                                      names);
@@ -265,14 +252,14 @@ CHECK(update_held)
 
 CHECK(update_paused)
 {
-    if (is_true(item, "paused"))
+    if (rf_json_true(item, "paused"))
         finding->message = rf_strdup("the node runs its snapshot from before an update, so automatic updates are "
                                      "paused; 'sudo richtfest update' resumes them");
 }
 
 CHECK(update_overdue)
 {
-    if (is_true(item, "overdue") && !is_true(item, "paused"))
+    if (rf_json_true(item, "overdue") && !rf_json_true(item, "paused"))
         finding->message = rf_strdup("security updates are overdue; see 'sudo richtfest status'");
 }
 
@@ -294,14 +281,14 @@ CHECK(removal_unfinished)
 {
     finding->message = rf_format("the removal of admin %s is unfinished, so guests may still accept the admin's keys; "
                                  "repeat 'richtfest fleet remove-admin DIR %s' on the workstation",
-                                 text_of(item, "name"), text_of(item, "name"));
+                                 rf_json_field(item, "name"), rf_json_field(item, "name"));
 }
 
 CHECK(channel_broken)
 {
     if (rf_json_string(item, "value"))
         finding->message =
-            rf_format("alerts to %s are not delivered; run 'sudo richtfest alerts test'", text_of(item, "name"));
+            rf_format("alerts to %s are not delivered; run 'sudo richtfest alerts test'", rf_json_field(item, "name"));
 }
 
 CHECK(heartbeat_failed)

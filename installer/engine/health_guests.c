@@ -17,16 +17,11 @@
 
 #include <string.h>
 
-static bool has(const json_t *object, const char *key, const char *value)
-{
-    return strcmp(rf_json_string(object, key) ?: "", value) == 0;
-}
-
 static void set_failed_probe(json_t *entry, const json_t *probes)
 {
     for (size_t i = 0; i < json_array_size(probes); i++) {
         const json_t *probe = json_array_get(probes, i);
-        if (has(probe, "state", rf_health_name(RF_HEALTH_OK)) || has(probe, "state", "unknown"))
+        if (rf_json_is(probe, "state", rf_health_name(RF_HEALTH_OK)) || rf_json_is(probe, "state", "unknown"))
             continue;
         rf_problem_set(entry, "cause", "%s: %s", rf_json_string(probe, "probe"), rf_json_string(probe, "words") ?: "");
         return;
@@ -41,8 +36,7 @@ static void add_watched(json_t *entry, const struct rf_node_guest *guest, time_t
     const bool missing = !rf_guest_settled(guest) || placement == RF_GUEST_LOST;
     const bool failed = missing || rf_json_string(entry, "outage");
     /* Without a probe that the node repeats, old results are normal. */
-    const bool stale =
-        !failed && rf_status_asks(guest, RF_ASK_BY_NODE) && json_is_true(json_object_get(record, "stale"));
+    const bool stale = !failed && rf_status_asks(guest, RF_ASK_BY_NODE) && rf_json_true(record, "stale");
     json_object_update_new(entry, json_pack("{s:b,s:b}", "healthy", !failed && !stale, "stale", stale));
     if (missing)
         rf_problem_set(entry, "cause", "%s", reason && placement != RF_GUEST_HA ? reason : "it is not provisioned yet");
@@ -80,7 +74,7 @@ static json_t *guest_json(const struct rf_node_guest *guest, bool watched, time_
 static json_t *entry_named(json_t *guests, const char *name)
 {
     for (size_t i = 0; i < json_array_size(guests); i++)
-        if (has(json_array_get(guests, i), "name", name))
+        if (rf_json_is(json_array_get(guests, i), "name", name))
             return json_array_get(guests, i);
     json_t *entry = json_pack("{s:s}", "name", name);
     json_array_append_new(guests, entry);
@@ -90,9 +84,9 @@ static json_t *entry_named(json_t *guests, const char *name)
 static void set_asked_cause(json_t *entry, const json_t *guest, const json_t *asked)
 {
     const char *waiting = json_string_value(json_array_get(json_object_get(guest, "waiting"), 0));
-    if (!has(asked, "libvirt", "reachable"))
+    if (!rf_json_is(asked, "libvirt", "reachable"))
         rf_problem_set(entry, "cause", "state unknown: %s", rf_json_string(asked, "libvirt") ?: "");
-    else if (has(guest, "state", "running"))
+    else if (rf_json_is(guest, "state", "running"))
         set_failed_probe(entry, json_object_get(guest, "probes"));
     else
         rf_problem_set(entry, "cause", "%s", waiting ?: rf_json_string(guest, "state"));

@@ -37,7 +37,7 @@ static void pass_on(struct verdict *verdict, const struct rf_check *check, const
     for (size_t i = 0; i < json_array_size(problems); i++) {
         const json_t *problem = json_array_get(problems, i);
         rf_autofree char *message = rf_strdup(rf_json_string(problem, "message") ?: "");
-        const struct rf_finding finding = {message, json_is_true(json_object_get(problem, "fails")), 0};
+        const struct rf_finding finding = {message, rf_json_true(problem, "fails"), 0};
         add(verdict, check, rf_json_string(problem, "key") ?: check->key, subject, &finding);
     }
 }
@@ -88,7 +88,7 @@ static void keep_unchecked(json_t *problems, json_t *before)
     json_object_foreach(before, key, message)
     {
         for (size_t i = 0; i < RF_COUNT(prefixes); i++)
-            if (strncmp(key, prefixes[i], strlen(prefixes[i])) == 0 && !json_object_get(problems, key))
+            if (rf_starts_with(key, prefixes[i]) && !json_object_get(problems, key))
                 json_object_set_new(problems, key,
                                     json_pack("{s:s,s:O,s:b}", "key", key, "message", message, "fails", false));
     }
@@ -164,12 +164,12 @@ char *rf_health_text(const json_t *report)
     json_array_foreach(json_object_get(report, "problems"), index, problem)
     {
         rf_append(&text, "%s  %-8s %-24s %s\n", index ? "" : "\nProblems:\n",
-                  json_is_true(json_object_get(problem, "fails")) ? "error" : "warning", rf_json_string(problem, "key"),
+                  rf_json_true(problem, "fails") ? "error" : "warning", rf_json_string(problem, "key"),
                   rf_json_string(problem, "message"));
     }
     if (unhealthy)
         rf_append(&text, "\nNOT healthy: %s; see above.\n", unhealthy);
-    else if (!json_is_true(json_object_get(report, "healthy")))
+    else if (!rf_json_true(report, "healthy"))
         rf_append(&text, "\nUNKNOWN: some guests have no recent check; run `richtfest status`.\n");
     else
         rf_append(&text, "\nAll healthy%s.\n", json_object_get(report, "recorded") ? " at the guests' last check" : "");

@@ -2,6 +2,7 @@
 #include "installer/engine/leave.h"
 
 #include "base/core/config_file.h"
+#include "base/core/error_prefix.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
 #include "base/core/units.h"
@@ -117,8 +118,7 @@ static int move_guest(struct rf_step_env *env, const char *name, const char *tar
     if (result.status == 0)
         return 0;
     const bool refused = result.status == RF_BAD_MACHINE;
-    const char *why = strstr(result.err, "error: ");
-    why = why ? why + strlen("error: ") : result.err;
+    const char *why = rf_error_in_output(result.err) ?: result.err;
     return rf_fail(err, refused ? RF_BAD_MACHINE : RF_FAILED, "cannot move HA guest %s to %s: %.*s", name, target,
                    (int)strcspn(why, "\n"), why);
 }
@@ -186,8 +186,8 @@ static int check_no_move(const rf_cluster *cluster, rf_error **err)
     json_object_foreach(json_object_get(cluster->shared, "guests"), name, guest)
     {
         const json_t *move = json_object_get(guest, "move");
-        if (rf_ha_same(rf_json_string(move, "from"), cluster->self->id) ||
-            rf_ha_same(rf_json_string(move, "to"), cluster->self->id))
+        if (rf_same(rf_json_string(move, "from"), cluster->self->id) ||
+            rf_same(rf_json_string(move, "to"), cluster->self->id))
             return rf_fail(err, RF_BAD_MACHINE, "guest %s is being moved", name);
     }
     return 0;

@@ -52,7 +52,7 @@ static int check_roots(struct rf_maintenance *run, rf_error **err)
         return -1;
     rf_autojson json_t *roots = json_loads(out, 0, NULL);
     if (rf_json_integer(roots, "running", 0) != rf_json_integer(roots, "default", -1) ||
-        json_is_true(json_object_get(roots, "on_trial")))
+        rf_json_true(roots, "on_trial"))
         return rf_fail(err, RF_BAD_MACHINE, "a switch of boot environments is unfinished; see 'richtfest root list'");
     return 0;
 }
@@ -250,10 +250,10 @@ static int check_idle(const rf_profile *profile, rf_error **err)
     if (json_object_get(json_object_get(report, "backup"), "restores"))
         return rf_fail(err, RF_BAD_MACHINE, "a live restore is running");
     for (size_t i = 0; i < json_array_size(jobs); i++)
-        if (json_is_true(json_object_get(json_array_get(jobs, i), "running")))
+        if (rf_json_true(json_array_get(jobs, i), "running"))
             return rf_fail(err, RF_BAD_MACHINE, "job %s is running", rf_json_string(json_array_get(jobs, i), "id"));
     for (size_t i = 0; i < json_array_size(operations); i++) /* the others hold the node lock, are jobs, or resume */
-        if (strcmp(rf_json_string(json_array_get(operations, i), "operation") ?: "", "export") == 0)
+        if (rf_json_is(json_array_get(operations, i), "operation", "export"))
             return rf_fail(err, RF_BAD_MACHINE, "guest %s is being exported",
                            rf_json_string(json_array_get(operations, i), "name"));
     return 0;

@@ -52,7 +52,7 @@ static bool check_mac(const struct check *check, const char *key, const char *ma
 /* Addresses and carriers mean something only after the live system has brought the NICs up. */
 static bool is_managed(const rf_machine *machine)
 {
-    return json_is_true(json_object_get(machine->network, "managed"));
+    return rf_json_true(machine->network, "managed");
 }
 
 static bool check_nics(const struct check *check)
@@ -86,7 +86,7 @@ static void check_choice(const struct check *check, const json_t *route)
     for (size_t i = 0; i < machine->nics_count; i++)
         connected += machine->nics[i].carrier;
     if (connected > 1 && !check->uplink->match_mac && !check->uplink->bond.members.count &&
-        json_is_true(json_object_get(address, "dynamic")) && !rf_net_has_public_address(machine->network, interface))
+        rf_json_true(address, "dynamic") && !rf_net_has_public_address(machine->network, interface))
         rf_profile_problem(check->profile, check->warnings, UPLINK ".match",
                            "several NICs are connected, and %s holds the default route with the private address %s; if "
                            "another NIC is the uplink, set `match.mac` or its static `address`",

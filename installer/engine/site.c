@@ -230,7 +230,7 @@ static void match_pools(struct rf_site *site, const rf_profile *profile, const r
 
 static bool waits_for_pool(const struct rf_step *step)
 {
-    return step->after && strncmp(step->after, "pool/", strlen("pool/")) == 0;
+    return step->after && rf_starts_with(step->after, "pool/");
 }
 
 /* Their lanes run beside the guests', and a step can wait only for an earlier one. */
@@ -239,7 +239,7 @@ static void add_pool_steps(struct rf_site *site, const rf_profile *profile, cons
 {
     const size_t end = site->plan->count;
     size_t first = 0;
-    if (json_is_true(json_object_get(machine->node, "locked")))
+    if (rf_json_true(machine->node, "locked"))
         return;
     while (first < end && !waits_for_pool(&site->plan->steps[first]))
         first++;

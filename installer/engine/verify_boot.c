@@ -118,7 +118,7 @@ int rf_verify_boot(struct rf_step_env *env, const rf_profile *profile, const rf_
 bool rf_verify_boot_all(const json_t *disks)
 {
     for (size_t i = 0; i < json_array_size(disks); i++)
-        if (!json_is_true(json_object_get(json_array_get(disks, i), "boots")))
+        if (!rf_json_true(json_array_get(disks, i), "boots"))
             return false;
     return true;
 }
@@ -140,10 +140,10 @@ char *rf_verify_boot_text(const json_t *disks)
     const json_t *disk;
     json_array_foreach((json_t *)disks, index, disk)
     {
-        const bool boots = json_is_true(json_object_get(disk, "boots"));
+        const bool boots = rf_json_true(disk, "boots");
         rf_append(&text, "%-5lld %-10s %-28s %s%s\n", (long long)rf_json_integer(disk, "member", 0),
                   rf_json_string(disk, "name"), rf_json_string(disk, "identity"), boots ? "yes" : "no",
-                  json_is_true(json_object_get(disk, "mended")) ? ": boot loaders repaired" : "");
+                  rf_json_true(disk, "mended") ? ": boot loaders repaired" : "");
         add_wrong(&text, json_object_get(disk, "wrong"));
     }
     return text;

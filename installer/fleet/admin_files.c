@@ -2,6 +2,7 @@
 #include "installer/fleet/admin_files.h"
 
 #include "base/core/file.h"
+#include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "installer/status/trusted_keys.h"
 #include "postinstall/host/admins.h"
@@ -23,7 +24,7 @@ static void collect(json_t *keys, const json_t *listed, const char *name, const 
         const json_t *entry = json_array_get(listed, i);
         const char *owner = rf_json_string(entry, "name"), *key = rf_json_string(entry, "key") ?: "";
         const char *where = rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN;
-        if (!owner || (name && strcmp(owner, name) != 0) || strncmp(key, "SHA256:", strlen("SHA256:")) != 0)
+        if (!owner || (name && strcmp(owner, name) != 0) || !rf_starts_with(key, "SHA256:"))
             continue;
         if (!json_object_get(assigned, key) || strcmp(where, RF_KEY_OF_ADMIN) == 0 || strstr(where, RF_SSH_KEYS_DIR) ||
             strstr(where, RF_FORMER_KEYS_DIR))

@@ -31,10 +31,10 @@ static void skip(struct rf_fleet_task *task, const char *reason)
 static void select_one(struct rf_fleet_task *task, const char *directory)
 {
     const struct rf_fleet_node *node = task->node;
-    const bool read_only = json_is_true(json_object_get(node->row, "backup_read_only"));
+    const bool read_only = rf_json_true(node->row, "backup_read_only");
     const bool wanted = json_object_get(node->digests, "backup.repository");
     rf_autofree char *drift = drift_in(node->row, read_only ? "backup.read_only" : "backup*");
-    if (json_is_true(json_object_get(node->row, "backs_up")) && !read_only)
+    if (rf_json_true(node->row, "backs_up") && !read_only)
         return;
     if (wanted && drift)
         rf_fleet_task_fail(task, "%s your profile; run 'richtfest fleet apply %s' first",

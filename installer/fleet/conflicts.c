@@ -17,7 +17,7 @@ struct setting {
 static bool may_share(const json_t *first, const rf_profile *profile, const struct setting *setting)
 {
     const char *node = rf_json_string(first, "node");
-    return strcmp(rf_json_string(first, "owner"), setting->owner) == 0 &&
+    return rf_json_is(first, "owner", setting->owner) &&
            (!profile->cluster.nodes_count || strcmp(node, profile->node.id) == 0 ||
             rf_profile_cluster_node(profile, node));
 }
@@ -62,7 +62,7 @@ static char *location_id(const char *repository)
     if (!repository || *repository == '/' || !strchr(repository, ':'))
         return NULL;
     rf_autofree char *copy = rf_strdup(repository);
-    const bool sftp = strncmp(copy, "sftp:", strlen("sftp:")) == 0;
+    const bool sftp = rf_starts_with(copy, "sftp:");
     char *url = strstr(copy, "://"), *authority = url ? url + strlen("://") : strchr(copy, ':') + 1;
     char *path = split_authority(authority, sftp && !url);
     char *id = rf_format("%.*s %s %s", (int)strcspn(copy, ":"), copy, authority, sftp && *path == '/' ? "/" : "");

@@ -3,6 +3,7 @@
 
 #include "base/core/digest.h"
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 
 #include <errno.h>
@@ -15,13 +16,11 @@ enum { PARENT_MAX = 40 }; /* a socket's path has at most 107 bytes, including ss
 
 static void disconnect_all(const char *directory)
 {
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format("%s/%s", directory, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
         rf_autossh struct rf_ssh ssh = {.host = "unused.invalid"};
         rf_ssh_option(&ssh, "-F", "none");
-        rf_ssh_path_option(&ssh, "ControlPath", path);
-        if (*entry->d_name != '.')
+        rf_ssh_path_option(&ssh, "ControlPath", entry.path);
+        if (*entry.name != '.')
             rf_ssh_disconnect(&ssh);
     }
     rf_remove_tree(directory, NULL);

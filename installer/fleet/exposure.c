@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/fleet/exposure.h"
 
+#include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "installer/fleet/status.h"
 #include "installer/status/trusted_keys.h"
@@ -10,18 +11,10 @@
 
 enum { REASONS_MAX = 20 };
 
-static bool contains(const json_t *texts, const char *text)
-{
-    for (size_t i = 0; i < json_array_size(texts); i++)
-        if (strcmp(json_string_value(json_array_get(texts, i)) ?: "", text) == 0)
-            return true;
-    return false;
-}
-
 static void add(json_t *reasons, const char *prefix, const char *text)
 {
     rf_autofree char *reason = rf_printable(rf_format("%s %.400s", prefix, text ?: ""));
-    if (json_array_size(reasons) < REASONS_MAX && !contains(reasons, reason))
+    if (json_array_size(reasons) < REASONS_MAX && !rf_json_contains(reasons, reason))
         json_array_append_new(reasons, json_string(reason));
 }
 
@@ -31,8 +24,7 @@ static void add_places(json_t *reasons, const char *prefix, const json_t *listed
         const json_t *entry = json_array_get(listed, i);
         const char *where = rf_json_string(entry, "where") ?: RF_KEY_OF_ADMIN;
         rf_autofree char *admin = rf_format(RF_KEY_OF_ADMIN "[%s]", rf_json_string(entry, "name") ?: "");
-        if (json_object_get(keys, rf_json_string(entry, "key")) ||
-            (name && strcmp(rf_json_string(entry, "name") ?: "", name) == 0))
+        if (json_object_get(keys, rf_json_string(entry, "key")) || (name && rf_json_is(entry, "name", name)))
             add(reasons, prefix, strcmp(where, RF_KEY_OF_ADMIN) == 0 ? admin : where);
     }
 }
@@ -42,7 +34,7 @@ static void add_passwords(json_t *reasons, const json_t *readers, json_t *keys)
     for (size_t i = 0; i < json_array_size(readers); i++) {
         const char *prefix = rf_json_string(json_array_get(readers, i), "prefix") ?: "";
         for (void *at = json_object_iter(keys); at; at = json_object_iter_next(keys, at))
-            if (strncmp(json_object_iter_key(at), prefix, strlen(prefix)) == 0)
+            if (rf_starts_with(json_object_iter_key(at), prefix))
                 add(reasons, *prefix ? "it is among" : "it may be among",
                     rf_json_string(json_array_get(readers, i), "where"));
     }
@@ -81,7 +73,7 @@ json_t *rf_fleet_exposure(const struct rf_fleet_node *node, const json_t *keys, 
     add_reported(reasons, node, keys, name);
     if (rf_fleet_row_is(node->row, "failed"))
         add(reasons, "cannot tell:", rf_fleet_row_problem(node->row));
-    else if (!json_is_true(json_object_get(node->row, "applied")))
+    else if (!rf_json_true(node->row, "applied"))
         add(reasons, "cannot tell:", "the node's last run did not succeed");
     else if (!json_array_size(listed) || !json_is_array(unknown))
         add(reasons, "cannot tell:", "the node does not report the keys that sshd accepts; upgrade or unlock it");
@@ -108,24 +100,24 @@ bool rf_fleet_removal_pending(const struct rf_fleet_node *node, const char *name
 {
     const json_t *listed = json_object_get(node->trusted, "keys"), *unknown = json_object_get(node->trusted, "unknown");
     rf_autofree char *file = rf_format(RF_SSH_KEYS_DIR "/%s", name);
-    bool pending = rf_fleet_has_admin(node, name) || json_is_true(json_object_get(node->row, "pending"));
+    bool pending = rf_fleet_has_admin(node, name) || rf_json_true(node->row, "pending");
     for (size_t i = 0; i < json_array_size(listed); i++)
-        pending |= strcmp(rf_json_string(json_array_get(listed, i), "where") ?: "", file) == 0;
+        pending |= rf_json_is(json_array_get(listed, i), "where", file);
     for (size_t i = 0; i < json_array_size(unknown); i++)
-        pending |= strncmp(json_string_value(json_array_get(unknown, i)) ?: "", "guest ", strlen("guest ")) == 0;
+        pending |= rf_starts_with(json_string_value(json_array_get(unknown, i)) ?: "", "guest ");
     return pending;
 }
 
 bool rf_fleet_accepts_signer(const struct rf_fleet_node *node, const char *fingerprint)
 {
-    const bool same = node->own && !contains(json_object_get(node->row, "drift"), RF_KEY_OF_SIGNER);
+    const bool same = node->own && !rf_json_contains(json_object_get(node->row, "drift"), RF_KEY_OF_SIGNER);
     const json_t *listed = json_object_get(node->trusted, "keys") ?: same ? node->keys : NULL;
     bool restricted = false;
     for (size_t i = 0; i < json_array_size(listed); i++) {
         const json_t *entry = json_array_get(listed, i);
-        if (strcmp(rf_json_string(entry, "where") ?: "", RF_KEY_OF_SIGNER) != 0)
+        if (!rf_json_is(entry, "where", RF_KEY_OF_SIGNER))
             continue;
-        if (fingerprint && strcmp(rf_json_string(entry, "key") ?: "", fingerprint) == 0)
+        if (fingerprint && rf_json_is(entry, "key", fingerprint))
             return true;
         restricted = true;
     }
@@ -166,7 +158,7 @@ bool rf_fleet_key_reassigned(const struct rf_fleet_node *node, const json_t *key
     const json_t *admins = json_object_get(node->row, "admins");
     for (size_t i = 0; i < json_array_size(admins); i++)
         if (json_object_get(keys, rf_json_string(json_array_get(admins, i), "key")) &&
-            strcmp(rf_json_string(json_array_get(admins, i), "name") ?: "", name) != 0)
+            !rf_json_is(json_array_get(admins, i), "name", name))
             return true;
     return false;
 }

@@ -16,10 +16,7 @@ enum { KEY_MAX = 16384 };
 static bool row_has_key(const json_t *row, const char *fingerprint)
 {
     const json_t *admins = json_object_get(row, "admins");
-    for (size_t i = 0; i < json_array_size(admins); i++)
-        if (strcmp(rf_json_string(json_array_get(admins, i), "key") ?: "", fingerprint) == 0)
-            return true;
-    return false;
+    return rf_json_find(admins, "key", fingerprint) != NULL;
 }
 
 /* Whether more nodes than *best know the key. */

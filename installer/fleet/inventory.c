@@ -153,12 +153,12 @@ char *rf_fleet_state_path(const struct rf_fleet *fleet, const char *name, const 
 int rf_fleet_state_save(const struct rf_fleet *fleet, const char *name, const char *suffix, const json_t *state,
                         rf_error **err)
 {
-    rf_autofree char *directory = rf_format("%s/.fleet", fleet->directory), *text = rf_json_text(state);
+    rf_autofree char *directory = rf_format("%s/.fleet", fleet->directory);
     rf_autofree char *path = rf_fleet_state_path(fleet, name, suffix), *ignore = rf_format("%s/.gitignore", directory);
     if (rf_make_dirs(directory, 0700, err) < 0 ||
         (!rf_exists(ignore) && rf_write_file(ignore, "*\n", 2, 0600, err) < 0))
         return -1;
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, state, err);
 }
 
 struct queue {

@@ -94,7 +94,7 @@ static bool unit_has(const char *unit, const char *property, const char *value)
     rf_autofree char *text = NULL;
     return rf_run_output(runner, RF_ARGV("systemctl", "show", "--value", "--property", property, unit), &text, NULL) ==
                0 &&
-           strncmp(text, value, strlen(value)) == 0;
+           rf_starts_with(text, value);
 }
 
 /* An unfinished line waits, unless the job has ended. */
@@ -273,6 +273,5 @@ int rf_fleet_job_work(const char *id, rf_error **err)
         rf_audit_record(NULL, "command-failed", message);
     rf_actor_record(unit, NULL, NULL);
     rf_autojson json_t *result = json_pack("{s:i,s:s*}", "exit", code, "rebooted", rf_leave_rebooting() ? boot : NULL);
-    rf_autofree char *text = rf_json_text(result);
-    return rf_write_file(end, text, strlen(text), 0600, err);
+    return rf_json_save(end, result, err);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/fleet/plan.h"
 
+#include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "installer/fleet/exposure.h"
 #include "profiles/diff.h"
@@ -25,7 +26,7 @@ static bool drifts(const json_t *drift, const char *key)
 {
     for (size_t i = 0; i < json_array_size(drift); i++) {
         const char *section = json_string_value(json_array_get(drift, i)) ?: "";
-        if (strncmp(key, section, strlen(section)) == 0 && strchr(".[", key[strlen(section)]))
+        if (rf_starts_with(key, section) && strchr(".[", key[strlen(section)]))
             return true;
     }
     return false;
@@ -65,7 +66,7 @@ char *rf_fleet_plan_steps(const struct rf_fleet_task *task)
 
 static bool shares(const struct rf_fleet_node *node, const char *key)
 {
-    return rf_drift_is_shared(key) && !(node->local_backup && strncmp(key, "backup.", strlen("backup.")) == 0);
+    return rf_drift_is_shared(key) && !(node->local_backup && rf_starts_with(key, "backup."));
 }
 
 /* Otherwise each run would undo the previous one. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/fleet/rollout.h"
 
+#include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
@@ -31,7 +32,7 @@ static int rank(const struct rf_fleet *fleet, const struct rf_fleet_node *node)
 {
     if (unfinished(fleet, node))
         return 0;
-    if (node->cluster && !json_is_true(json_object_get(node->row, "leader")))
+    if (node->cluster && !rf_json_true(node->row, "leader"))
         return 3;
     return rf_fleet_row_is(node->row, "unhealthy") ? 2 : 1;
 }
@@ -49,7 +50,7 @@ void rf_rollout_order(struct rf_fleet *fleet)
 
 static bool is_current(const json_t *row)
 {
-    return !json_array_size(json_object_get(row, "drift")) && json_is_true(json_object_get(row, "applied"));
+    return !json_array_size(json_object_get(row, "drift")) && rf_json_true(row, "applied");
 }
 
 static void read_profile(struct rf_fleet_task *task)
@@ -118,7 +119,7 @@ static void change(void *data, size_t index)
         return;
     }
     if (task->request.action && !rf_fleet_task_send(batch, task)) {
-        const bool overtaken = !resumed && strstr(task->failure, "profile has changed since the plan");
+        const bool overtaken = !resumed && strstr(task->failure, RF_PROFILE_CHANGED);
         if (task->refused && (overtaken || is_as_before(batch->fleet, task->node, before)))
             rf_remove_file(path, NULL);
         return;

@@ -58,10 +58,10 @@ static json_t *problems_of(const json_t *status)
     for (int fails = 1; fails >= 0; fails--) {
         for (size_t i = 0; i < json_array_size(listed) && json_array_size(problems) < LIST_MAX; i++) {
             const json_t *one = json_array_get(listed, i);
-            if (json_is_true(json_object_get(one, "fails")) == fails)
+            if (rf_json_true(one, "fails") == fails)
                 add_problem(problems, rf_json_string(one, "key"), rf_json_string(one, "message"), fails);
         }
-        if (!json_array_size(problems) && !json_is_true(json_object_get(status, "healthy")))
+        if (!json_array_size(problems) && !rf_json_true(status, "healthy"))
             add_problem(problems, "node", message ?: "its guests have not been checked recently", true);
     }
     return problems;
@@ -115,7 +115,7 @@ static json_t *guests_of(const json_t *status)
         const json_t *guest = json_array_get(listed, i);
         json_array_append_new(guests, json_pack("{s:o,s:o,s:o,s:b}", "name", name_at(guest, "name"), "state",
                                                 name_at(guest, "state"), "recipe", name_at(guest, "recipe"), "healthy",
-                                                json_is_true(json_object_get(guest, "healthy"))));
+                                                rf_json_true(guest, "healthy")));
     }
     return guests;
 }
@@ -182,7 +182,7 @@ static json_t *details_of(const struct rf_fleet_node *node, const json_t *status
 
 static bool has_failure(const json_t *problems)
 {
-    return json_is_true(json_object_get(json_array_get(problems, 0), "fails"));
+    return rf_json_true(json_array_get(problems, 0), "fails");
 }
 
 static int check_credible(const struct rf_fleet_node *node, const json_t *status, const struct rf_fleet_call *call,
@@ -313,9 +313,8 @@ json_t *rf_fleet_rows(const struct rf_fleet *fleet)
 /* A cluster's warnings count too: the next member must wait for them. */
 static bool stops(const json_t *problem)
 {
-    return json_is_true(json_object_get(problem, "fails")) ||
-           fnmatch("@(ha/*|cluster*|quorum|witness|update/turn)", rf_json_string(problem, "key") ?: "", FNM_EXTMATCH) ==
-               0;
+    return rf_json_true(problem, "fails") || fnmatch("@(ha/*|cluster*|quorum|witness|update/turn)",
+                                                     rf_json_string(problem, "key") ?: "", FNM_EXTMATCH) == 0;
 }
 
 /* An import or an installation begins with an empty guest. */
@@ -359,12 +358,12 @@ const char *rf_fleet_row_alert(const json_t *row, const char *key)
 {
     const json_t *problems = json_object_get(row, "problems");
     for (size_t i = 0; i < json_array_size(problems); i++)
-        if (strcmp(rf_json_string(json_array_get(problems, i), "key"), key) == 0)
+        if (rf_json_is(json_array_get(problems, i), "key", key))
             return rf_json_string(json_array_get(problems, i), "message");
     return NULL;
 }
 
 bool rf_fleet_has_own_repository(const struct rf_fleet_node *node)
 {
-    return json_is_true(json_object_get(node->trusted, "own_repository"));
+    return rf_json_true(node->trusted, "own_repository");
 }

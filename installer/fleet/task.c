@@ -44,7 +44,7 @@ void rf_fleet_batch_open(struct rf_fleet_batch *batch)
             rf_fleet_task_fail(task, "%s", rf_fleet_row_problem(row));
         else if (!rf_json_string(row, "profile_sha256"))
             rf_fleet_task_fail(task, "its release accepts no fleet requests; upgrade it with 'richtfest root deploy'");
-        else if (!json_is_true(json_object_get(row, "fleet")))
+        else if (!rf_json_true(row, "fleet"))
             rf_fleet_task_fail(task, "it accepts no fleet requests; apply `access.fleet: true` once on the node");
         if (task->node->tolerated)
             task->state = RF_TASK_SKIPPED;

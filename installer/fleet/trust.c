@@ -48,7 +48,7 @@ int rf_fleet_trust(const char *directory, const char *id, const char *key, rf_er
     if (rf_exists(path) && rf_read_file(path, FILE_MAX, &before, NULL, err) < 0)
         return -1;
     for (char *rest = before, *line; (line = strsep(&rest, "\n"));)
-        if (*line && strncmp(line, start, strlen(start)) != 0)
+        if (*line && !rf_starts_with(line, start))
             rf_append_at(&after, &length, "%s\n", line);
     rf_append(&after, "%s%s\n", start, key);
     return rf_write_file(path, after, strlen(after), 0644, err);

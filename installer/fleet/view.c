@@ -60,7 +60,7 @@ static json_t *updates_of(const json_t *row, enum rf_language language)
     rf_autofree char *text = json_is_integer(pending) ? rf_format("%lld", json_integer_value(pending)) : rf_strdup("?");
     if (rf_json_integer(row, "guest_updates_pending", 0))
         rf_append(&text, "+%lld", rf_json_integer(row, "guest_updates_pending", 0));
-    if (json_is_true(json_object_get(row, "reboot_required")))
+    if (rf_json_true(row, "reboot_required"))
         rf_append(&text, "%s", word(", reboot", language));
     for (size_t i = 0; i < json_array_size(outdated); i++)
         rf_append(&text, "%s %s", i ? "" : ", QEMU:", json_string_value(json_array_get(outdated, i)) ?: "?");

@@ -83,5 +83,5 @@ bool rf_backup_overdue_changed(const rf_node_model *model, struct rf_job job, ti
 {
     rf_autojson json_t *record = rf_survey_record(model, job);
     *ret_overdue = rf_job_overdue(model->profile, job.kind, record, now);
-    return *ret_overdue != json_is_true(json_object_get(record, "overdue"));
+    return *ret_overdue != rf_json_true(record, "overdue");
 }

@@ -55,7 +55,7 @@ void rf_monitor_emit(rf_events *events, json_t *state, const json_t *due, time_t
 {
     for (size_t i = 0; i < json_array_size(due); i++) {
         const json_t *alert = json_array_get(due, i);
-        const bool over = strcmp(rf_json_string(alert, "state"), "resolved") == 0;
+        const bool over = rf_json_is(alert, "state", "resolved");
         rf_autofree char *message = rf_format("%s%s", over ? "resolved: " : "", rf_json_string(alert, "message"));
         rf_emit(events, &(struct rf_event){.step = rf_json_string(alert, "key"),
                                            .title = "Monitoring",

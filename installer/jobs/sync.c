@@ -78,7 +78,7 @@ static int start_apply(const char *root, rf_runner *runner, rf_error **err)
         return 0;
     if (rf_run_output(runner, RF_ARGV("systemctl", "show", "-P", "SubState", APPLY_UNIT), &state, err) < 0)
         return -1;
-    if (strncmp(state, "start", strlen("start")) == 0)
+    if (rf_starts_with(state, "start"))
         return 0;
     if (rf_cluster_mark_applied(root, err) < 0) /* a profile that `apply` refuses is tried once, not every minute */
         return -1;

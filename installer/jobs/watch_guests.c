@@ -28,7 +28,7 @@
 
 static void tell(rf_events *events, const json_t *one, const char *step_suffix)
 {
-    const bool over = json_is_true(json_object_get(one, "over"));
+    const bool over = rf_json_true(one, "over");
     rf_autofree char *step = rf_format("watch/%s%s", rf_json_string(one, "guest"), step_suffix);
     rf_autofree char *title = rf_format("Guest %s", rf_json_string(one, "guest"));
     rf_emit(events, &(struct rf_event){.step = step,

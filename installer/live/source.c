@@ -35,10 +35,8 @@ struct source_ops {
 static int use_url(const char *url, const char *where, struct rf_source *source, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
-    if (rf_url_check(url, &error) < 0) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_BAD_PROFILE, "%s: %s", where, why);
-    }
+    if (rf_url_check(url, &error) < 0)
+        return rf_fail_from(err, RF_BAD_PROFILE, error, "%s", where);
     char id[RF_UUID_TEXT];
     rf_source_id_url(url, id);
     source->url = rf_strdup(url);

@@ -31,8 +31,7 @@ static bool has(const json_t *device, const char *key, const char *value)
 
 static bool is_detachable(const json_t *disk)
 {
-    return has(disk, "type", "rom") || has(disk, "tran", "usb") || json_is_true(json_object_get(disk, "rm")) ||
-           json_is_true(json_object_get(disk, "ro"));
+    return has(disk, "type", "rom") || has(disk, "tran", "usb") || rf_json_true(disk, "rm") || rf_json_true(disk, "ro");
 }
 
 static int mount_volume(rf_runner *runner, const json_t *disk, const json_t *device, rf_error **err)
@@ -140,8 +139,7 @@ int rf_profile_volume_read(const char *name, size_t max, char **ret_text, size_t
     rf_autoerror rf_error *error = NULL;
     if (!is_regular(path) || rf_read_file(path, max, ret_text, ret_size, &error) == 0)
         return 0;
-    rf_autofree char *why = rf_error_text(error);
-    return rf_fail(err, RF_BAD_PROFILE, "%s", why);
+    return rf_fail_as(err, RF_BAD_PROFILE, error);
 }
 
 void rf_profile_volume_close(struct rf_profile_volume *volume)

@@ -69,8 +69,7 @@ static bool lacks_lease(const rf_machine *machine)
 {
     const json_t *entry;
     for (size_t i = 0; (entry = rf_net_next_address(machine->network, NULL, &i));)
-        if (rf_ip_family(rf_json_string(entry, "address")) == RF_IPV4 &&
-            json_is_true(json_object_get(entry, "dynamic")))
+        if (rf_ip_family(rf_json_string(entry, "address")) == RF_IPV4 && rf_json_true(entry, "dynamic"))
             return false;
     return rf_net_has_address(machine->network, NULL);
 }

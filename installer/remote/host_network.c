@@ -72,11 +72,6 @@ static bool is(const json_t *object, const char *key, const char *value)
     return strcmp(text_of(object, key), value) == 0;
 }
 
-static bool flag(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static const json_t *link_info(const json_t *link, const char *key)
 {
     return json_object_get(json_object_get(link, "linkinfo"), key);
@@ -232,7 +227,7 @@ static void add_address(struct translation *self, const json_t *address, const c
 static bool is_usable(const json_t *address, const char *family)
 {
     return is(address, "family", family) && !is(address, "scope", "link") && !is(address, "scope", "host") &&
-           !flag(address, "dadfailed");
+           !rf_json_true(address, "dadfailed");
 }
 
 static bool is_automatic(const struct translation *self, const char *family, const json_t *route)
@@ -241,8 +236,8 @@ static bool is_automatic(const struct translation *self, const char *family, con
     bool leased = false, fixed = false;
     for (size_t i = 0; i < json_array_size(addresses); i++) {
         const json_t *address = json_array_get(addresses, i);
-        leased |= is_usable(address, family) && flag(address, "dynamic");
-        fixed |= is_usable(address, family) && !flag(address, "dynamic");
+        leased |= is_usable(address, family) && rf_json_true(address, "dynamic");
+        fixed |= is_usable(address, family) && !rf_json_true(address, "dynamic");
     }
     /* A static IPv6 setup often picks up a SLAAC address as well; its gateway must not be lost. */
     return is(route, "protocol", "ra") || (leased && (strcmp(family, "inet") == 0 || !fixed));
@@ -266,7 +261,7 @@ static int add_family(struct translation *self, const char *family, rf_error **e
         const json_t *address = json_array_get(addresses, i);
         /* Another system may derive a different SLAAC address or DHCPv6 identity. */
         const bool needed = six && rf_ip_equal(text_of(address, "local"), self->reached);
-        if (is_usable(address, family) && (needed || !flag(address, "dynamic"))) {
+        if (is_usable(address, family) && (needed || !rf_json_true(address, "dynamic"))) {
             add_address(self, address, gateway);
             gateway = "";
         }

@@ -285,7 +285,7 @@ static char *preferred_key(const json_t *keys)
     const char *chosen = NULL;
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const char *key = json_string_value(json_array_get(keys, i));
-        if (key && (!chosen || strncmp(key, "ssh-ed25519 ", strlen("ssh-ed25519 ")) == 0))
+        if (key && (!chosen || rf_starts_with(key, "ssh-ed25519 ")))
             chosen = key;
     }
     return chosen ? rf_printable(rf_strdup(chosen)) : NULL;

@@ -43,7 +43,7 @@ void rf_takeover_predict(rf_machine *machine, bool cpu_virtualizes)
     machine->environment = RF_ENV_LIVE;
     for (size_t i = 0; i < machine->disks_count; i++) {
         const char *use = machine->disks[i].in_use;
-        if (use && strncmp(use, RF_USE_UNREADABLE, strlen(RF_USE_UNREADABLE)) != 0 && strcmp(use, RF_USE_MEDIUM) != 0)
+        if (use && !rf_starts_with(use, RF_USE_UNREADABLE) && strcmp(use, RF_USE_MEDIUM) != 0)
             free(RF_STEAL(machine->disks[i].in_use));
     }
     rf_automachine rf_machine *stopped = rf_alloc(sizeof(*stopped));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/rpc/copy_verbs.h"
 
+#include "base/core/memory.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"
 #include "postinstall/cluster/leader.h"
@@ -88,7 +89,7 @@ int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result,
     if (!guest)
         return -1;
     const bool from_standby =
-        rf_copy_role(guest) == RF_COPY_SOURCE && rf_ha_same(rf_copy_standby(guest), request->caller->id);
+        rf_copy_role(guest) == RF_COPY_SOURCE && rf_same(rf_copy_standby(guest), request->caller->id);
     return from_standby ? rf_history_note_loss(guest, err) : 0;
 }
 
@@ -122,6 +123,6 @@ int rf_verb_copy_drop(const struct rf_rpc_request *request, json_t **ret_result,
     const struct rf_node_guest *guest = open_guest(request, &node, err);
     if (!guest)
         return -1;
-    const bool obsolete = rf_copy_role(guest) == RF_COPY_NONE && rf_ha_same(guest->host, request->caller->id);
+    const bool obsolete = rf_copy_role(guest) == RF_COPY_NONE && rf_same(guest->host, request->caller->id);
     return obsolete ? rf_copy_drop(node.model, guest->asked->name, err) : 0;
 }

@@ -95,9 +95,9 @@ int rf_verb_move(const struct rf_rpc_request *rpc, rf_error **err)
     const struct rf_move_request request = {
         .guest = rf_json_string(args, "guest"),
         .target = rf_json_string(args, "target"),
-        .offline = json_is_true(json_object_get(args, "offline")),
-        .allow_offline = json_is_true(json_object_get(args, "allow_offline")),
-        .drop_snapshots = json_is_true(json_object_get(args, "drop_snapshots")),
+        .offline = rf_json_true(args, "offline"),
+        .allow_offline = rf_json_true(args, "allow_offline"),
+        .drop_snapshots = rf_json_true(args, "drop_snapshots"),
         .bandwidth = (uint64_t)rf_json_integer(args, "bandwidth", 0),
         .pool = rf_json_string(args, "pool"),
         .disk = (size_t)rf_json_integer(args, "disk", 0),

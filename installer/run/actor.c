@@ -2,6 +2,7 @@
 #include "installer/run/actor.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/printable.h"
@@ -45,10 +46,9 @@ json_t *rf_actor(void)
 
 json_t *rf_actor_sessions(void)
 {
-    rf_autodir DIR *entries = opendir("/run/systemd/sessions");
     json_t *sessions = json_array();
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format(ACTORS "/session-%s.scope", entry->d_name);
+    for (rf_autolisting entry = rf_list_directory("/run/systemd/sessions"); rf_listing_next(&entry);) {
+        rf_autofree char *path = rf_format(ACTORS "/session-%s.scope", entry.name);
         json_t *actor = rf_json_load(path, FILE_MAX, NULL);
         json_object_set_new(actor, "unit", json_string(strrchr(path, '/') + 1));
         json_array_append_new(sessions, actor);

@@ -26,14 +26,6 @@ json_t *rf_application_pins(const char *data, rf_error **err)
     return list;
 }
 
-static const json_t *named(const json_t *artefacts, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(artefacts); i++)
-        if (strcmp(rf_json_string(json_array_get(artefacts, i), "name") ?: "", name) == 0)
-            return json_array_get(artefacts, i);
-    return NULL;
-}
-
 /* On a cluster member, this node's ISO says nothing about another member's guest. */
 static bool is_new(const struct rf_node_guest *guest)
 {
@@ -85,7 +77,7 @@ static void warn_all(const rf_node_model *model, const json_t *artefacts, bool p
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_node_guest *guest = &model->guests[i];
         const char *name = json_string_value(json_array_get(guest->recipe->artefacts, 0));
-        const json_t *artefact = name ? named(artefacts, name) : NULL;
+        const json_t *artefact = name ? rf_json_find(artefacts, "name", name) : NULL;
         warn_published(guest, i, artefact, warnings);
         if (!pins || !rf_feed_exists(guest->recipe->directory))
             warn_old_pin(guest, i, artefact, now, warnings);

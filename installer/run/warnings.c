@@ -39,7 +39,7 @@ static void warn_without_directory(const struct rf_node_guest *guest, size_t ind
 static void warn_repository(const rf_profile *profile, const char *key, const char *repository, rf_problems *warnings)
 {
     static const char plain[] = "rest:http://";
-    if (repository && strncmp(repository, plain, strlen(plain)) == 0)
+    if (repository && rf_starts_with(repository, plain))
         rf_profile_problem(profile, warnings, key,
                            "HTTP sends the backup server's credentials unencrypted; use `rest:https://` unless the "
                            "network is trusted");

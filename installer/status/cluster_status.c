@@ -15,11 +15,6 @@
 
 enum { STATUS_SECONDS = 900, COCKPIT_PORT = 9090 }; /* login probes of slow guests take minutes */
 
-static bool is_set(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static const char *text_of(const json_t *object, const char *key)
 {
     return rf_json_string(object, key) ? rf_json_string(object, key) : "-";
@@ -147,9 +142,9 @@ static json_t *node_json(const rf_cluster *cluster, const struct rf_cluster_node
     return json_pack(
         "{s:s,s:s,s:s,s:b,s:b,s:b,s:b,s:o,s:s*,s:O*}", "id", listed->id, "endpoint", listed->endpoint, "state",
         node_state(member, status), "member", member != NULL, "leader", member == cluster->leader, "drained",
-        is_set(rf_cluster_setting(cluster, "drained"), listed->id), "healthy", is_set(status, "healthy"), "cockpit",
-        json_sprintf("https://%s%s%s:%d/", ipv6 ? "[" : "", listed->endpoint, ipv6 ? "]" : "", COCKPIT_PORT), "error",
-        rf_json_string(json_object_get(answers, listed->id), "error"), "status", status);
+        rf_json_true(rf_cluster_setting(cluster, "drained"), listed->id), "healthy", rf_json_true(status, "healthy"),
+        "cockpit", json_sprintf("https://%s%s%s:%d/", ipv6 ? "[" : "", listed->endpoint, ipv6 ? "]" : "", COCKPIT_PORT),
+        "error", rf_json_string(json_object_get(answers, listed->id), "error"), "status", status);
 }
 
 static const json_t *reported_by(const json_t *answers, const char *node, const char *name)
@@ -192,14 +187,15 @@ static json_t *guest_json(const rf_profile *profile, const rf_cluster *cluster, 
     const json_t *entry = rf_cluster_guest(cluster, guest->name);
     const char *host = actual_host(answers, guest->name, rf_cluster_host(cluster, profile, guest, false));
     const json_t *report = reported_by(answers, host, guest->name);
-    const char *state = is_set(entry, "lost")              ? "lost"
+    const char *state = rf_json_true(entry, "lost")        ? "lost"
                         : report                           ? text_of(report, "state")
                         : rf_cluster_member(cluster, host) ? "unknown"
                                                            : "not defined";
     return json_pack("{s:s,s:s,s:s,s:s,s:s?,s:b,s:O*,s:O*,s:O*}", "name", guest->name, "recipe", guest->recipe, "node",
                      host, "state", state, "address", rf_json_string(entry, "address"), "healthy",
-                     is_set(report, "healthy"), "ha", protection_of(answers, report, cluster->self->id, guest->name),
-                     "move", json_object_get(entry, "move"), "waiting", json_object_get(report, "waiting"));
+                     rf_json_true(report, "healthy"), "ha",
+                     protection_of(answers, report, cluster->self->id, guest->name), "move",
+                     json_object_get(entry, "move"), "waiting", json_object_get(report, "waiting"));
 }
 
 /* "node n2, guest crm"; NULL if all is well. A node that has yet to join is no fault. */
@@ -210,12 +206,12 @@ static char *unhealthy(const json_t *status)
     json_t *entry;
     json_array_foreach(json_object_get(status, "nodes"), index, entry)
     {
-        if (is_set(entry, "member") && !is_set(entry, "healthy"))
+        if (rf_json_true(entry, "member") && !rf_json_true(entry, "healthy"))
             rf_append(&text, "%snode %s", text ? ", " : "", text_of(entry, "id"));
     }
     json_array_foreach(json_object_get(status, "guests"), index, entry)
     {
-        if (!is_set(entry, "healthy"))
+        if (!rf_json_true(entry, "healthy"))
             rf_append(&text, "%sguest %s", text ? ", " : "", text_of(entry, "name"));
     }
     return text;
@@ -241,7 +237,7 @@ json_t *rf_cluster_status_json(const rf_profile *profile, const rf_cluster *clus
 
 json_t *rf_cluster_status(const rf_profile *profile, const rf_cluster *cluster, rf_runner *runner, const json_t *own)
 {
-    rf_autojson json_t *args = json_pack("{s:b}", "recorded", is_set(own, "recorded"));
+    rf_autojson json_t *args = json_pack("{s:b}", "recorded", rf_json_true(own, "recorded"));
     const struct rf_rpc_call call = {.verb = "status", .args = args, .seconds = STATUS_SECONDS};
     rf_autojson json_t *answers = rf_rpc_all(cluster, runner, &call);
     return rf_cluster_status_json(profile, cluster, own, answers);
@@ -250,10 +246,10 @@ json_t *rf_cluster_status(const rf_profile *profile, const rf_cluster *cluster, 
 static void append_node(char **text, const json_t *node)
 {
     const json_t *status = json_object_get(node, "status");
-    const char *health = !status ? "-" : is_set(node, "healthy") ? "healthy" : "unhealthy";
+    const char *health = !status ? "-" : rf_json_true(node, "healthy") ? "healthy" : "unhealthy";
     rf_append(text, "%-20s %-14s %-10s %-8s %s%s%s\n", text_of(node, "id"), text_of(node, "state"), health,
               text_of(json_object_get(status, "node"), "version"), text_of(node, "cockpit"),
-              is_set(node, "leader") ? "  leader" : "", is_set(node, "drained") ? "  drained" : "");
+              rf_json_true(node, "leader") ? "  leader" : "", rf_json_true(node, "drained") ? "  drained" : "");
     if (rf_json_string(node, "error"))
         rf_append(text, "  %s\n", text_of(node, "error"));
     if (rf_json_string(status, "unhealthy"))
@@ -264,7 +260,8 @@ static void append_guest(char **text, const json_t *guest)
 {
     const json_t *move = json_object_get(guest, "move"), *waiting = json_object_get(guest, "waiting");
     rf_append(text, "%-12s %-20s %-12s %-15s %s\n", text_of(guest, "name"), text_of(guest, "node"),
-              text_of(guest, "state"), text_of(guest, "address"), is_set(guest, "healthy") ? "healthy" : "unhealthy");
+              text_of(guest, "state"), text_of(guest, "address"),
+              rf_json_true(guest, "healthy") ? "healthy" : "unhealthy");
     rf_protection_append(text, guest);
     if (move)
         rf_append(text, "  moving from %s to %s\n", text_of(move, "from"), text_of(move, "to"));
@@ -276,7 +273,7 @@ char *rf_cluster_status_text(const json_t *status)
 {
     const json_t *nodes = json_object_get(status, "nodes"), *guests = json_object_get(status, "guests");
     char *text = rf_format("Cluster %s, seen from %s\n", text_of(status, "id"), text_of(status, "node"));
-    if (!is_set(status, "majority"))
+    if (!rf_json_true(status, "majority"))
         rf_append(&text, "No majority: running guests continue, but the configuration cannot change.\n");
     rf_append(&text, "\n%-20s %-14s %-10s %-8s %s\n", "NODE", "STATE", "HEALTH", "VERSION", "COCKPIT");
     for (size_t i = 0; i < json_array_size(nodes); i++)
@@ -293,7 +290,7 @@ char *rf_cluster_status_text(const json_t *status)
 int rf_verb_status(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
     rf_autoresult struct rf_result result = {0};
-    const char *recorded = is_set(request->args, "recorded") ? "--recorded" : NULL;
+    const char *recorded = rf_json_true(request->args, "recorded") ? "--recorded" : NULL;
     const struct rf_command command = {.argv = RF_ARGV("richtfest", "status", "--json", recorded),
                                        .seconds = STATUS_SECONDS};
     if (rf_run_status(request->runner, &command, &result, err) < 0)

@@ -44,7 +44,7 @@ static bool is_of(const char *line, double since, const char *name)
     if (sscanf(line, "%*u,%*u,%llu,", &when) != 1 || !said || (end && said > end) || (double)when / 1e6 < since)
         return false;
     said += strlen(SAYS);
-    return strcspn(said, ", \n") == strlen(name) && strncmp(said, name, strlen(name)) == 0;
+    return strcspn(said, ", \n") == strlen(name) && rf_starts_with(said, name);
 }
 
 static unsigned count_of(const char *log, double since, const char *name)

@@ -55,7 +55,7 @@ static bool is_listed(const struct rf_disk *disk, const json_t *arrays, const ch
 {
     for (size_t i = 0; i < json_array_size(arrays); i++) {
         const json_t *array = json_array_get(arrays, i);
-        if (strcmp(rf_json_string(array, "name"), "system") == 0 && is_listed_in(disk, array, list))
+        if (rf_json_is(array, "name", "system") && is_listed_in(disk, array, list))
             return true;
     }
     return false;
@@ -173,7 +173,7 @@ json_t *rf_disks_json(const rf_profile *profile, const rf_machine *machine, cons
 bool rf_disks_boot(const json_t *disks)
 {
     for (size_t i = 0; i < json_array_size(disks); i++)
-        if (!json_is_true(json_object_get(json_array_get(disks, i), "well")))
+        if (!rf_json_true(json_array_get(disks, i), "well"))
             return false;
     return true;
 }

@@ -35,7 +35,7 @@ static void add_array(char **text, const char *sysroot, const char *array, const
     rf_autofree char *name = rf_array_given_name(sysroot, array);
     rf_autonames char **entries = rf_sys_names(sysroot, "/sys/block/%s/md", array);
     for (char **entry = entries; entry && *entry; entry++) {
-        if (strncmp(*entry, DEVICE, strlen(DEVICE)) != 0)
+        if (!rf_starts_with(*entry, DEVICE))
             continue;
         rf_autofree char *state = rf_sys_text(sysroot, "/sys/block/%s/md/%s/state", array, *entry);
         const char *partition = *entry + strlen(DEVICE);
@@ -81,7 +81,7 @@ static void take_held(struct members *self, const char *sysroot, const char *arr
 {
     rf_autonames char **entries = rf_sys_names(sysroot, "/sys/block/%s/md", array);
     for (char **entry = entries; entry && *entry; entry++)
-        if (strncmp(*entry, DEVICE, strlen(DEVICE)) == 0)
+        if (rf_starts_with(*entry, DEVICE))
             take(self, sysroot, *entry + strlen(DEVICE));
 }
 

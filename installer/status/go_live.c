@@ -30,7 +30,7 @@ static bool has_succeeded(const json_t *status, const char *prefix)
     json_t *job;
     json_array_foreach(json_object_get(json_object_get(status, "backup"), "jobs"), index, job)
     {
-        if (strncmp(rf_json_string(job, "id") ?: "", prefix, strlen(prefix)) == 0 && json_object_get(job, "success"))
+        if (rf_starts_with(rf_json_string(job, "id") ?: "", prefix) && json_object_get(job, "success"))
             return true;
     }
     return false;

@@ -30,7 +30,7 @@ static unsigned percent_of(const char *event)
 {
     static const char prefix[] = "Rebuild";
     const char *digits = event + strlen(prefix);
-    if (strncmp(event, prefix, strlen(prefix)) != 0 || !*digits || digits[strspn(digits, "0123456789")])
+    if (!rf_starts_with(event, prefix) || !*digits || digits[strspn(digits, "0123456789")])
         return 0;
     return (unsigned)strtoul(digits, NULL, 10);
 }

@@ -30,7 +30,7 @@ static unsigned reachable_families(const json_t *routes)
 {
     unsigned families = 0;
     for (size_t i = 0; i < json_array_size(routes); i++)
-        if (json_is_true(json_object_get(json_array_get(routes, i), "reachable")))
+        if (rf_json_true(json_array_get(routes, i), "reachable"))
             families |= rf_ip_family(rf_json_string(json_array_get(routes, i), "gateway"));
     return families;
 }
@@ -109,8 +109,7 @@ char *rf_network_status_text(const json_t *status)
     for (size_t i = 0; i < json_array_size(routes); i++) {
         const json_t *route = json_array_get(routes, i);
         rf_append(&text, "Default route via %s on %s%s\n", rf_json_string(route, "gateway"),
-                  rf_json_string(route, "interface"),
-                  json_is_true(json_object_get(route, "reachable")) ? "" : ": no answer");
+                  rf_json_string(route, "interface"), rf_json_true(route, "reachable") ? "" : ": no answer");
     }
     if (rf_json_string(status, "problem"))
         rf_append(&text, "Error: %s\n", rf_json_string(status, "problem"));

@@ -52,7 +52,7 @@ static json_t *take_array(json_t *arrays, const char *pool)
     rf_autofree char *name = rf_format(RF_POOL_ARRAY_PREFIX "%s", pool);
     for (size_t i = 0; i < json_array_size(arrays); i++) {
         json_t *array = json_array_get(arrays, i);
-        if (strcmp(rf_json_string(array, "name"), name) == 0) {
+        if (rf_json_is(array, "name", name)) {
             json_incref(array);
             json_array_remove(arrays, i);
             return array;
@@ -99,10 +99,9 @@ static void judge_array(json_t *pool, const struct rf_pool *asked)
     const json_t *array = json_object_get(pool, "array"), *disks = json_object_get(pool, "disks");
     rf_autojson json_t *alone = json_pack("[O*]", array);
     rf_autofree char *faulty = NULL;
-    const bool separate =
-        rf_pool_has_disks(asked) && !rf_pool_is_array(asked) && json_is_false(json_object_get(pool, "degraded"));
+    const bool separate = rf_pool_has_disks(asked) && !rf_pool_is_array(asked) && rf_json_false(pool, "degraded");
     for (size_t i = 0; i < json_array_size(disks); i++)
-        if (json_is_true(json_object_get(json_array_get(disks, i), "faulty")))
+        if (rf_json_true(json_array_get(disks, i), "faulty"))
             rf_append(&faulty, "; replace disk %s (%s)", rf_json_string(json_array_get(disks, i), "name"),
                       rf_json_string(json_array_get(disks, i), "identity"));
     if (!rf_arrays_well(alone) ||
@@ -152,11 +151,11 @@ static void examine(json_t *pool, const char *name, bool known)
     json_object_update_new(pool, json_pack("{s:b,s:O*}", "available", !why, "orphans", orphans));
     if (!known)
         add_problem(pool, "", true, "does not exist yet; 'sudo richtfest apply --node' creates it or names the cause");
-    else if (why && strncmp(why, prefix, strlen(prefix)) == 0)
+    else if (why && rf_starts_with(why, prefix))
         add_problem(pool, "", true, "%s", why + strlen(prefix));
     else if (why)
         add_problem(pool, "", true, "has failed: %s", why);
-    else if (json_is_true(json_object_get(pool, "shared")))
+    else if (rf_json_true(pool, "shared"))
         check_owners(pool, name);
     if (json_array_size(orphans))
         add_problem(pool, "/orphans", false, "has images that belong to no guest; see 'sudo richtfest pool prune %s'",
@@ -168,7 +167,7 @@ static json_t *notes_of(const struct rf_disk_pool *pool, const rf_profile *profi
     rf_autofree char *prefix = rf_pool_key(profile, pool->asked);
     json_t *notes = json_array();
     for (size_t i = 0; i < problems->count; i++)
-        if (strncmp(problems->items[i].key, prefix, strlen(prefix)) == 0)
+        if (rf_starts_with(problems->items[i].key, prefix))
             json_array_append_new(notes, json_string(problems->items[i].text));
     for (size_t i = 0; pool->known && pool->wanted && i < pool->wanted->disks_count; i++)
         if (!pool->wanted->disks[i].committed)
@@ -202,7 +201,7 @@ static json_t *pool_json(const struct rf_disk_pool *pool, const json_t *facts, j
                              json_incref(json_object_get(facts, "guests")) ?: json_array(), "orphans", "problems");
     json_object_set_new(json, "shared", json_boolean(pool->asked->shared));
     examine(json, name, facts != NULL);
-    if (pool->asked->kind == RF_POOL_ZFS && json_is_true(json_object_get(json, "degraded")))
+    if (pool->asked->kind == RF_POOL_ZFS && rf_json_true(json, "degraded"))
         mark_zfs_faults(pool, json_object_get(json, "disks"));
     judge_array(json, pool->asked);
     return json;
@@ -272,8 +271,7 @@ void rf_pools_check_failover(json_t *pools, const rf_node_model *model)
 {
     for (size_t i = 0; i < json_array_size(pools); i++) {
         json_t *pool = json_array_get(pools, i);
-        const bool usable =
-            json_is_true(json_object_get(pool, "shared")) && json_is_true(json_object_get(pool, "available"));
+        const bool usable = rf_json_true(pool, "shared") && rf_json_true(pool, "available");
         for (size_t j = 0; usable && j < model->guests_count; j++)
             if (belongs_in(&model->guests[j], rf_json_string(pool, "name")))
                 check_failover(pool, &model->guests[j]);
@@ -283,8 +281,8 @@ void rf_pools_check_failover(json_t *pools, const rf_node_model *model)
 static void append_row(char **text, const json_t *pool)
 {
     const json_t *guests = json_object_get(pool, "guests"), *array = json_object_get(pool, "array");
-    const bool available = json_is_true(json_object_get(pool, "available"));
-    const char *own = json_is_true(json_object_get(pool, "degraded")) ? "DEGRADED" : "available";
+    const bool available = rf_json_true(pool, "available");
+    const char *own = rf_json_true(pool, "degraded") ? "DEGRADED" : "available";
     const char *state = rf_json_string(array, "state") ?: own;
     rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(pool, "size", 0));
     rf_autofree char *free_space = rf_size_text((uint64_t)rf_json_integer(pool, "free", 0));

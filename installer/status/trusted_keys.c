@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/printable.h"
@@ -190,10 +191,9 @@ static void search_account(const struct search *search, const struct passwd *use
 static void read_former_keys(const struct search *search, json_t *former)
 {
     rf_autofree char *directory = rf_node_path(search->model, RF_FORMER_KEYS_DIR);
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format(RF_FORMER_KEYS_DIR "/%s", entry->d_name);
-        read_keys(search, path, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        rf_autofree char *path = rf_format(RF_FORMER_KEYS_DIR "/%s", entry.name);
+        read_keys(search, path, entry.name);
     }
     /* A deployment drops a locked account, but keeps its home. */
     for (void *at = json_object_iter(former); at; at = json_object_iter_next(former, at)) {

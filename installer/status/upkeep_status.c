@@ -104,8 +104,8 @@ static void append_security(char **text, const json_t *security)
     rf_autofree char *cockpit = rf_update_names(json_object_get(security, "cockpit_from"));
     rf_autofree char *blocked = rf_update_names(json_object_get(security, "blocked"));
     rf_append(text, "Access: SSH from %s; Cockpit from %s, %s TOTP.\n", *ssh ? ssh : "everywhere",
-              *cockpit ? cockpit : "everywhere", json_is_true(json_object_get(security, "totp")) ? "with" : "without");
-    if (json_is_true(json_object_get(security, "ssh_awaits_vpn")))
+              *cockpit ? cockpit : "everywhere", rf_json_true(security, "totp") ? "with" : "without");
+    if (rf_json_true(security, "ssh_awaits_vpn"))
         rf_append(text, "SSH is open to everyone until a VPN peer has connected to it through the VPN.\n");
     if (*blocked)
         rf_append(text, "Blocked from Cockpit for up to %d minutes after failed logins: %s.\n",

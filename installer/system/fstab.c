@@ -87,14 +87,14 @@ static bool has_nofail(struct word options)
 /* "subvol=roots/2", "subvolid=257" */
 static bool is_subvolume(struct word option)
 {
-    return strncmp(option.at, "subvol", strlen("subvol")) == 0;
+    return rf_starts_with(option.at, "subvol");
 }
 
 /* "nofail", "x-systemd.requires-mounts-for=/var/lib/libvirt/swtpm" */
 static bool says_when(struct word option)
 {
     static const char needs[] = "x-systemd.requires-mounts-for=";
-    return has_nofail(option) || strncmp(option.at, needs, strlen(needs)) == 0;
+    return has_nofail(option) || rf_starts_with(option.at, needs);
 }
 
 /* The head of a file that this program wrote, or that a fresh image has. */
@@ -102,7 +102,7 @@ static bool is_header(const char *line)
 {
     static const char *const headers[] = {"# Written by Richtfest", "# UNCONFIGURED FSTAB"};
     for (size_t i = 0; i < RF_COUNT(headers); i++)
-        if (strncmp(line, headers[i], strlen(headers[i])) == 0)
+        if (rf_starts_with(line, headers[i]))
             return true;
     return false;
 }

@@ -166,7 +166,7 @@ int rf_identity_parse_for(const char *text, const rf_profile *profile, json_t **
     json_t *files = json_object_get(*ret_identity, "files");
     json_object_foreach_safe(files, next, name, content)
     {
-        if (strncmp(name, "ca/", strlen("ca/")) != 0 && strncmp(name, "vpn/", strlen("vpn/")) != 0)
+        if (!rf_starts_with(name, "ca/") && !rf_starts_with(name, "vpn/"))
             json_object_del(files, name);
     }
     json_object_del(json_object_get(*ret_identity, "cluster"), "mesh_key");

@@ -54,7 +54,7 @@ static const char *name_of(size_t row)
 
 static bool is_linked(size_t row)
 {
-    return strncmp(rows[row].path, RF_STATE_DIR "/", strlen(RF_STATE_DIR "/")) == 0;
+    return rf_starts_with(rows[row].path, RF_STATE_DIR "/");
 }
 
 static struct folder folder_of(size_t row, const char *state, const char *root)

@@ -31,7 +31,7 @@ static char *first_holder(const rf_cluster *cluster)
     const char *first = NULL;
     for (void *at = json_object_iter(answers); at; at = json_object_iter_next(answers, at)) {
         const char *id = json_object_iter_key(at);
-        if (json_is_true(json_object_get(rf_rpc_result(answers, id), "creating")) && (!first || strcmp(id, first) < 0))
+        if (rf_json_true(rf_rpc_result(answers, id), "creating") && (!first || strcmp(id, first) < 0))
             first = id;
     }
     return rf_strdup(first);

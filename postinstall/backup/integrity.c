@@ -28,8 +28,8 @@ json_t *rf_integrity_files(const rf_restic *restic, rf_error **err)
 
 int rf_integrity_record(const rf_node_model *model, const char *record, const json_t *files, rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(model, "%s", record), *text = rf_json_text(files);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    rf_autofree char *path = rf_node_path(model, "%s", record);
+    return rf_json_save(path, files, err);
 }
 
 bool rf_integrity_vanished(const rf_node_model *model, const char *record, const json_t *files)

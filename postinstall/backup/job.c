@@ -63,7 +63,7 @@ static char *summarize_check(const json_t *success)
 static char *summarize_test(const json_t *success)
 {
     const json_t *probes = json_object_get(success, "probes");
-    if (json_is_true(json_object_get(success, "started_only")))
+    if (rf_json_true(success, "started_only"))
         return rf_format("backup %.8s was started; nothing inside it was checked", text_of(success, "snapshot"));
     char *text = rf_format("backup %.8s booted and passed", text_of(success, "snapshot"));
     for (size_t i = 0; i < json_array_size(probes); i++)
@@ -154,8 +154,7 @@ json_t *rf_job_record(const rf_node_model *model, struct rf_job job)
 static int save(const rf_node_model *model, struct rf_job job, const json_t *record, rf_error **err)
 {
     rf_autofree char *directory = rf_node_path(model, RF_BACKUP_STATE "/jobs"), *path = record_path(model, job);
-    rf_autofree char *text = rf_json_text(record);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, record, err);
 }
 
 void rf_job_note(const rf_node_model *model, struct rf_job job, const char *key, json_t *value)

@@ -86,8 +86,8 @@ static bool lacks(const char *keys, const char *file)
 
 bool rf_backup_uses_sftp(const rf_node_model *model)
 {
-    return strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0 ||
-           strncmp(model->profile->backup.copy.repository ?: "", "sftp:", strlen("sftp:")) == 0;
+    return rf_starts_with(model->profile->backup.repository, "sftp:") ||
+           rf_starts_with(model->profile->backup.copy.repository ?: "", "sftp:");
 }
 
 static bool lacks_ssh_key(const rf_node_model *model, const char *keys)
@@ -152,7 +152,7 @@ static char *unquote(const char *text)
 
 static const char *value_of(const char *line, const char *name)
 {
-    return strncmp(line, name, strlen(name)) == 0 && line[strlen(name)] == '=' ? line + strlen(name) + 1 : NULL;
+    return rf_starts_with(line, name) && line[strlen(name)] == '=' ? line + strlen(name) + 1 : NULL;
 }
 
 static int parse_line(json_t *credentials, const char *line, enum rf_quotes quotes, unsigned number, rf_error **err)
@@ -176,9 +176,9 @@ static int parse_line(json_t *credentials, const char *line, enum rf_quotes quot
 static const char *skip_prefixes(const char *line)
 {
     static const char mark[] = "\xEF\xBB\xBF", export[] = "export";
-    line += strncmp(line, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
+    line += rf_starts_with(line, mark) ? strlen(mark) : 0;
     line += strspn(line, BLANKS);
-    if (strncmp(line, export, strlen(export)) == 0 && isblank((unsigned char)line[strlen(export)]))
+    if (rf_starts_with(line, export) && isblank((unsigned char)line[strlen(export)]))
         line += strlen(export);
     return line + strspn(line, BLANKS);
 }
@@ -211,7 +211,7 @@ json_t *rf_backup_credentials(const char *keys, rf_error **err)
 
 struct rf_rest_login rf_backup_rest_login(const json_t *credentials, const char *repository)
 {
-    const bool copy = strcmp(rf_json_string(credentials, "COPY_REST_REPOSITORY") ?: "", repository) == 0;
+    const bool copy = rf_json_is(credentials, "COPY_REST_REPOSITORY", repository);
     return (struct rf_rest_login){rf_json_string(credentials, copy ? "COPY_REST_USERNAME" : "RESTIC_REST_USERNAME"),
                                   rf_json_string(credentials, copy ? "COPY_REST_PASSWORD" : "RESTIC_REST_PASSWORD")};
 }

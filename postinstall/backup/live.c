@@ -42,7 +42,7 @@ static json_t *status_of(const struct rf_node_guest *guest)
     rf_autojson json_t *progress = rf_json_load(RF_LIVE_PROGRESS, PROGRESS_MAX, NULL);
     json_t *own = json_object_get(json_object_get(progress, "guests"), name);
     json_t *status = json_pack("{s:s,s:s}", "guest", name, "snapshot", snapshot);
-    if (strcmp(rf_json_string(own, "snapshot") ?: "", snapshot) == 0)
+    if (rf_json_is(own, "snapshot", snapshot))
         json_object_update(status, own);
     if (!progress || rf_now() - (double)rf_json_integer(progress, "uptime", 0) > STALE_SECONDS)
         json_object_set_new(status, "problem",

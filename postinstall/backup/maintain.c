@@ -228,10 +228,9 @@ static int check_part(struct rf_backup *backup, const char *part, bool all, rf_e
     rf_autoerror rf_error *error = NULL;
     if (run_exclusive(backup, RF_ARGV("check", "--quiet", LOCK_WAIT, "--read-data-subset", part), &error) == 0)
         return 0;
-    rf_autofree char *cause = rf_error_text(error);
-    if (strstr(cause, RF_RESTIC_DAMAGED))
+    if (rf_error_has(error, RF_ERROR_DAMAGED))
         rf_survey_note_damage(backup->model, all ? NULL : part);
-    return rf_fail(err, rf_error_code(error), "%s", cause);
+    return rf_fail_as(err, rf_error_code(error), error);
 }
 
 int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t *details, rf_error **err)

@@ -364,7 +364,7 @@ int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, js
     RF_CLEANUP(offsite_clear)
     struct offsite self = {backup, .findings = rf_survey_copy_findings(model),
                            .last = json_object_get(record, "success")};
-    if (strcmp(rf_json_string(self.last, "repository") ?: "", repository) != 0)
+    if (!rf_json_is(self.last, "repository", repository))
         self.last = NULL;
     if (!(self.restic = rf_offsite_open(backup, err)) || list(&self, err) < 0 ||
         check_distinct(backup, self.restic, self.snapshots, err) < 0)

@@ -61,8 +61,7 @@ size_t rf_partial_next(const struct rf_node_guest *guest, const char *snapshot, 
         if (!rf_exists(image))
             return 0;
     }
-    return strcmp(rf_json_string(record, "snapshot") ?: "", snapshot) == 0 ? (size_t)rf_json_integer(record, "next", 0)
-                                                                           : 0;
+    return rf_json_is(record, "snapshot", snapshot) ? (size_t)rf_json_integer(record, "next", 0) : 0;
 }
 
 static int remove_all(const rf_node_model *model, const char *name, rf_error **err)

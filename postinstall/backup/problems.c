@@ -67,7 +67,7 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
             "richtfest backup check --acknowledge'",
             subject_of(job));
     }
-    if (json_is_true(json_object_get(findings, "on_node")))
+    if (rf_json_true(findings, "on_node"))
         add(problems, WARNS, REPOSITORY, "/local",
             "the backup repository is on the node's own disks and would be lost with them; move it to other storage");
     if (profile->backup.read_only)

@@ -2,6 +2,7 @@
 #include "postinstall/backup/records.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/libvirt/definition.h"
@@ -141,10 +142,8 @@ int rf_records_install_firmware(const rf_node_model *model, const char *name, co
 static int clear_state(const char *state, rf_error **err)
 {
     static const char *const kept[] = {".", "..", SETTLED, RF_ADDRESS_FILE, NULL};
-    rf_autodir DIR *entries = opendir(state);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format("%s/%s", state, entry->d_name);
-        if (!matches(kept, entry->d_name) && rf_remove_tree(path, err) < 0)
+    for (rf_autolisting entry = rf_list_directory(state); rf_listing_next(&entry);) {
+        if (!matches(kept, entry.name) && rf_remove_tree(entry.path, err) < 0)
             return -1;
     }
     return 0;
@@ -186,11 +185,10 @@ json_t *rf_restore_marked(const char *root)
 {
     json_t *marked = json_object();
     rf_autofree char *guests = rf_format("%s" RF_STATE_GUESTS, root);
-    rf_autodir DIR *entries = opendir(guests);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autojson json_t *record = entry->d_name[0] == '.' ? NULL : rf_operation_load(root, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(guests); rf_listing_next(&entry);) {
+        rf_autojson json_t *record = entry.name[0] == '.' ? NULL : rf_operation_load(root, entry.name);
         if (rf_operation_scheduled(record))
-            json_object_set_new(marked, entry->d_name, json_true());
+            json_object_set_new(marked, entry.name, json_true());
     }
     return marked;
 }

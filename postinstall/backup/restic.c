@@ -19,7 +19,8 @@ enum { EXIT_NO_REPOSITORY = 10, EXIT_PASSWORD = 12, EXIT_NOT_STARTED = 127 };
 enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60, SPARE_THREADS = 3 };
 
 #define RETRYING "retrying after"
-#define DAMAGED RF_RESTIC_DAMAGED "; use another backup, and see " RF_DOCS "/how-to/backup.md#repair-a-repository"
+#define DAMAGED                                                                                                        \
+    "the repository is damaged; use another backup, and see " RF_DOCS "/how-to/backup.md#repair-a-repository"
 #define FULL "the repository is full; free space there or remove old backups"
 #define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
 #define SFTP "cannot log in by SFTP; check the server, and the key that 'richtfest backup login' prints"
@@ -103,7 +104,7 @@ static void add_proxy(struct list *env, const rf_profile *profile)
 static void add_source(struct list *env, const char *repository, const json_t *credentials, const char *password)
 {
     const struct rf_rest_login login = rf_backup_rest_login(credentials, repository);
-    const char *host = strncmp(repository, "rest:", strlen("rest:")) == 0 ? strstr(repository, "//") + 2 : repository;
+    const char *host = rf_starts_with(repository, "rest:") ? strstr(repository, "//") + 2 : repository;
     char *entry = rf_format("RESTIC_FROM_REPOSITORY=%.*s", (int)(host - repository), repository);
     const char *const parts[] = {login.user ?: "", login.password ?: ""};
     for (size_t i = 0; host != repository && i < RF_COUNT(parts); i++) {
@@ -296,9 +297,11 @@ int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_
     if (cause && strcmp(cause, FULL) == 0 && restic->cache && strstr(message, restic->cache))
         return rf_fail(err, RF_FAILED, "the file system of %s on this node is full; free space there (restic: %s)",
                        restic->cache, message);
-    if (cause)
-        return rf_fail(err, RF_FAILED, "%s: %s (restic: %s)", restic->repository, cause, message);
-    return rf_fail(err, RF_FAILED, "%s: restic ended with status %d: %s", restic->repository, child->status, message);
+    if (!cause)
+        return rf_fail(err, RF_FAILED, "%s: restic ended with status %d: %s", restic->repository, child->status,
+                       message);
+    rf_fail(err, RF_FAILED, "%s: %s (restic: %s)", restic->repository, cause, message);
+    return rf_error_mark(err, rf_same(cause, DAMAGED) ? RF_ERROR_DAMAGED : 0);
 }
 
 bool rf_restic_full(const struct rf_child *child)
@@ -429,7 +432,7 @@ static json_t *describe(const json_t *snapshot)
     for (size_t i = 0; entry && i < json_array_size(tags); i++) {
         const char *tag = json_string_value(json_array_get(tags, i));
         for (size_t k = 0; tag && k < RF_COUNT(keys); k++)
-            if (strncmp(tag, keys[k], strlen(keys[k])) == 0 && tag[strlen(keys[k])] == '=')
+            if (rf_starts_with(tag, keys[k]) && tag[strlen(keys[k])] == '=')
                 json_object_set_new(entry, keys[k], json_string(tag + strlen(keys[k]) + 1));
     }
     for (size_t i = 0; i < RF_COUNT(numbers); i++)

@@ -8,7 +8,6 @@
 #define RF_RESTIC_TAG "richtfest" /* of all our snapshots */
 #define RF_RESTIC_LOCKED 11       /* exit status */
 #define RF_RESTIC_WAIT "--retry-lock=2h"
-#define RF_RESTIC_DAMAGED "the repository is damaged" /* in an error's text */
 #define RF_RESTIC_READ_ONLY "the profile has `backup.read_only: true`, so this node does not write to the repository"
 
 typedef struct rf_restic rf_restic;

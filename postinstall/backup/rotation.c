@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/job.h"
 #include "postinstall/backup/keys.h"
@@ -12,7 +13,6 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/sections.h"
 
-#include <glob.h>
 #include <string.h>
 
 enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536 };
@@ -59,7 +59,7 @@ static int retire_current_key(const struct rf_backup *backup, const rf_restic *r
         return -1;
     json_object_set_new(place, "node", json_string(backup->model->profile->node.id));
     for (size_t i = 0; i < json_array_size(keys); i++)
-        if (json_is_true(json_object_get(json_array_get(keys, i), "current")))
+        if (rf_json_true(json_array_get(keys, i), "current"))
             add_place(retired, rf_json_string(json_array_get(keys, i), "id"), place);
     return save_retired(path, retired, err);
 }
@@ -136,10 +136,8 @@ static int mark_passwords_in(const rf_node_model *model, const char *keys, const
 {
     rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE),
                      *pattern = rf_node_path(model, "%s/password*", keys);
-    RF_CLEANUP(globfree) glob_t found = {0};
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        rf_autofree char *mark = revocation_mark(model, scope, found.gl_pathv[i]);
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);) {
+        rf_autofree char *mark = revocation_mark(model, scope, found.path);
         if (mark && (rf_make_dirs(state, 0700, err) < 0 || rf_write_file(mark, "", 0, 0600, err) < 0))
             return -1;
     }
@@ -208,7 +206,7 @@ int rf_backup_use_next_ssh_key(const rf_node_model *model, rf_error **err)
 static int remove_key(const struct rf_backup *backup, const rf_restic *restic, const json_t *key, rf_error **err)
 {
     const char *id = rf_json_string(key, "id");
-    if (json_is_true(json_object_get(key, "current")))
+    if (rf_json_true(key, "current"))
         return rf_fail(err, RF_FAILED, "the old password is still in use; repeat 'richtfest admin revoke'");
     if (!rf_backup_key_exported(backup->model))
         return rf_fail(
@@ -241,8 +239,7 @@ static bool is_done(const rf_node_model *model, const json_t *place, const json_
             json_equal(json_object_get(one, "repository"), json_object_get(place, "repository")))
             return true;
     }
-    return rf_backup_keys_own(model->root, model->profile) &&
-           strcmp(rf_json_string(place, "node") ?: "", model->profile->node.id) != 0;
+    return rf_backup_keys_own(model->root, model->profile) && !rf_json_is(place, "node", model->profile->node.id);
 }
 
 static int keep_unfinished(const rf_node_model *model, const char *path, json_t *retired, const json_t *cleaned,

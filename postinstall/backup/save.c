@@ -108,7 +108,7 @@ static const char *parent_problem(const struct rf_backup *backup, const rf_manif
     const char *found = rf_json_string(rf_snapshot_find(backup->snapshots, snapshot), "id");
     if (!found || strcmp(found, snapshot) != 0)
         return "the previous backup is no longer in the repository";
-    if (!json_is_true(json_object_get(bitmaps, bitmap)))
+    if (!rf_json_true(bitmaps, bitmap))
         return "the record of changes was lost in a crash, move, rollback or restore";
     return NULL;
 }
@@ -270,7 +270,7 @@ static json_t *usable_bitmaps(rf_runner *runner, const struct rf_node_guest *gue
             common = json_copy(own);
         json_object_foreach(common, name, usable)
         {
-            if (!json_is_true(json_object_get(own, name)))
+            if (!rf_json_true(own, name))
                 json_object_set_new(common, name, json_false());
         }
     }

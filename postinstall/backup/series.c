@@ -189,7 +189,7 @@ static const json_t *with_id(const struct rf_series *series, const json_t *snaps
 {
     for (size_t i = json_array_size(snapshots); i-- > 0;) {
         const json_t *snapshot = json_array_get(snapshots, i);
-        if (rf_series_names(series, snapshot) && strncmp(rf_json_string(snapshot, "id"), id, strlen(id)) == 0)
+        if (rf_series_names(series, snapshot) && rf_starts_with(rf_json_string(snapshot, "id"), id))
             return snapshot;
     }
     return NULL;

@@ -34,10 +34,10 @@ json_t *rf_backup_status(const rf_node_model *model)
     json_t *list = json_array(), *problems = rf_backup_problems(model, findings, time(NULL));
     bool healthy = true;
     for (size_t i = 0; i < json_array_size(problems); i++)
-        healthy = healthy && !json_is_true(json_object_get(json_array_get(problems, i), "fails"));
+        healthy = healthy && !rf_json_true(json_array_get(problems, i), "fails");
     for (size_t i = 0; i < count; i++) {
         json_t *job = job_status(model, jobs[i]);
-        healthy = healthy && !json_object_get(job, "failure") && !json_is_true(json_object_get(job, "overdue"));
+        healthy = healthy && !json_object_get(job, "failure") && !rf_json_true(job, "overdue");
         json_array_append_new(list, job);
     }
     return json_pack("{s:s,s:b,s:b,s:o,s:o,s:b,s:O*,s:O*,s:o*}", "repository", model->profile->backup.repository,
@@ -75,13 +75,12 @@ char *rf_backup_status_text(const json_t *status)
                   json_object_get(job, "success")    ? ""
                   : json_object_get(job, "outdated") ? ": the last result no longer holds"
                                                      : ": none yet",
-                  json_is_true(json_object_get(job, "running")) ? " (running)" : "",
-                  json_is_true(json_object_get(job, "overdue")) ? " (OVERDUE)" : "");
+                  rf_json_true(job, "running") ? " (running)" : "", rf_json_true(job, "overdue") ? " (OVERDUE)" : "");
         append_outcome(&text, job, "success", "ok");
         append_outcome(&text, job, "failure", "FAILED");
         append_outcome(&text, job, "skipped", "skipped");
     }
-    if (!json_is_true(json_object_get(status, "key_exported")))
+    if (!rf_json_true(status, "key_exported"))
         rf_append(&text,
                   "  Warning: the repository's password has not been exported, so no backup survives the loss of "
                   "this node; run 'richtfest state export' and keep the file elsewhere.\n");

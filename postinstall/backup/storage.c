@@ -99,9 +99,9 @@ static long delete_nothing(const rf_node_model *model, const char *base)
 int rf_storage_append_only(const rf_node_model *model)
 {
     const char *repository = model->profile->backup.repository;
-    if (strncmp(repository, "s3:", strlen("s3:")) == 0)
+    if (rf_starts_with(repository, "s3:"))
         return -1;
-    if (strncmp(repository, "rest:", strlen("rest:")) != 0)
+    if (!rf_starts_with(repository, "rest:"))
         return 0;
     const long status = delete_nothing(model, repository + strlen("rest:"));
     return status == HTTP_FORBIDDEN ? 1 : status == HTTP_OK || status == HTTP_NOT_FOUND ? 0 : -1;

@@ -74,7 +74,7 @@ int rf_survey_check_storage(const rf_node_model *model, rf_error **err)
     const char *repository = model->profile->backup.repository;
     rf_autofree char *config = rf_format("%s/config", repository);
     rf_autojson json_t *before = load(model, FINDINGS);
-    if (!on_node(model) || (rf_exists(config) && !json_is_false(json_object_get(before, "on_node"))))
+    if (!on_node(model) || (rf_exists(config) && !rf_json_false(before, "on_node")))
         return 0;
     return rf_fail(err, RF_FAILED,
                    "%s is on one of the node's own file systems, where backups would be lost with the node; mount the "

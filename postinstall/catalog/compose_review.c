@@ -71,7 +71,7 @@ static void collect_values(struct review *review)
     rf_autofree char *lines = rf_format("%s\n%s", supplied(review, own) ?: "", supplied(review, ".env") ?: "");
     const json_t *passwords = json_object_get(review->settings, "passwords");
     for (char *rest = lines, *line; (line = strsep(&rest, "\r\n"));) {
-        line += strncmp(line, "export ", strlen("export ")) == 0 ? strlen("export ") : strspn(line, " \t");
+        line += rf_starts_with(line, "export ") ? strlen("export ") : strspn(line, " \t");
         const size_t length = strspn(line, NAME_LETTERS);
         const char *value = line + length + strspn(line + length, "=: ");
         json_object_setn_new(review->values, line, length, json_string(strpbrk(value, "$\"'#") ? UNKNOWN : value));
@@ -181,7 +181,7 @@ static bool supplies(const struct review *review, const char *name)
     rf_autofree char *directory = rf_format("%s/", name);
     for (size_t i = 0; i < json_array_size(files); i++) {
         rf_autofree char *path = rf_format("%s/", plain_path(rf_json_string(json_array_get(files, i), "path")));
-        if (strncmp(path, directory, strlen(directory)) == 0)
+        if (rf_starts_with(path, directory))
             return true;
     }
     return false;
@@ -207,7 +207,7 @@ static void review_mount(struct review *review, const char *source, const char *
             name);
     rf_autofree char *key = rf_format("%s/", name);
     const bool has_room = json_object_size(review->unsupplied) < MOUNTS_MAX; /* they are compared in pairs */
-    if (kind == RF_COMPOSE_DATA && has_room && !json_is_true(json_object_get(review->unsupplied, key)))
+    if (kind == RF_COMPOSE_DATA && has_room && !rf_json_true(review->unsupplied, key))
         json_object_set_new(review->unsupplied, key, json_boolean(!read_only));
 }
 

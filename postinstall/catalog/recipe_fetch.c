@@ -25,10 +25,7 @@ static char *read_setting(const rf_recipe *recipe, const struct rf_reader *at, c
 
 static bool offers(const struct rf_recipe_setting *setting, const char *word)
 {
-    for (size_t i = 0; i < json_array_size(setting->choices); i++)
-        if (strcmp(json_string_value(json_array_get(setting->choices, i)), word) == 0)
-            return true;
-    return false;
+    return rf_json_contains(setting->choices, word);
 }
 
 /* Every word that the setting offers must be one that this program knows. */
@@ -113,7 +110,7 @@ static struct machine machine_of(const rf_recipe *recipe, const json_t *settings
     if (recipe->machine.firmware)
         machine.uefi = is_word(settings, recipe->machine.firmware, UEFI);
     if (recipe->machine.tpm)
-        machine.tpm = json_is_true(json_object_get(settings, recipe->machine.tpm));
+        machine.tpm = rf_json_true(settings, recipe->machine.tpm);
     if (recipe->machine.drivers)
         machine.plain = is_word(settings, recipe->machine.drivers, PLAIN);
     return machine;
@@ -172,7 +169,7 @@ void rf_recipe_choose(rf_recipe *recipe, const json_t *settings)
     free(recipe->nic_name);
     recipe->nic_name = rf_strdup(rf_json_string(settings, recipe->machine.nic_name));
     recipe->local_clock = is_word(settings, recipe->machine.clock, "local");
-    recipe->hyperv = json_is_true(json_object_get(settings, recipe->machine.hyperv));
+    recipe->hyperv = rf_json_true(settings, recipe->machine.hyperv);
     recipe->publish.body =
         (uint64_t)rf_json_integer(settings, recipe->publish.body_of, 0) * RF_MIB ?: recipe->publish.body;
     for (size_t i = 0; i < recipe->probes_count; i++) {

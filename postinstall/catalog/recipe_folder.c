@@ -36,7 +36,7 @@ static void check_template(const struct folder *folder)
         rf_problem_at(folder->problems, path, 0, 0, NULL, "%s", line);
         return;
     }
-    if (strncmp(text, JINJA, strlen(JINJA)) != 0)
+    if (!rf_starts_with(text, JINJA))
         rf_problem_at(folder->problems, path, 1, 1, NULL, "the first line must be '## template: jinja'");
     else if (strncmp(text + strlen(JINJA), "#cloud-config\n", 14) != 0)
         rf_problem_at(folder->problems, path, 2, 1, NULL, "the second line must be '#cloud-config'");
@@ -50,7 +50,7 @@ static void check_program(const struct folder *folder, const char *program, cons
 {
     struct stat status;
     rf_autofree char *path = path_of(folder, program);
-    if (strncmp(program, PROGRAMS, strlen(PROGRAMS)) != 0 || strncmp(program + strlen(PROGRAMS), "guest", 5) == 0)
+    if (!rf_starts_with(program, PROGRAMS) || strncmp(program + strlen(PROGRAMS), "guest", 5) == 0)
         return;
     if (stat(path, &status) < 0)
         rf_problem_at(folder->problems, path, 0, 0, NULL, "this program is referenced by %s but does not exist", key);
@@ -95,7 +95,7 @@ static void check_units(const struct folder *folder)
     {
         const char *name = json_string_value(unit);
         rf_autofree char *file = rf_format(UNITS "%s", name), *path = path_of(folder, file);
-        if (strncmp(name, own, strlen(own)) == 0 && !rf_exists(path))
+        if (rf_starts_with(name, own) && !rf_exists(path))
             rf_problem_at(folder->problems, path, 0, 0, NULL, "this unit is listed in image.enable but does not exist");
     }
 }

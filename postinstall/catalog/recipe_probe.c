@@ -33,7 +33,7 @@ static void read_secret(const rf_recipe *recipe, struct rf_recipe_probe *probe, 
     const char *name = rf_reader_string(at, "secret", false);
     if (!name)
         return;
-    probe->of_directory = strncmp(name, OF_DIRECTORY, strlen(OF_DIRECTORY)) == 0;
+    probe->of_directory = rf_starts_with(name, OF_DIRECTORY);
     probe->secret = rf_strdup(name + (probe->of_directory ? strlen(OF_DIRECTORY) : 0));
     if (probe->of_directory && recipe->wants_directory == RF_DIRECTORY_NONE)
         rf_reader_problem(at, "secret",

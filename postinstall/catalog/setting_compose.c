@@ -115,9 +115,8 @@ static const char *wrong_variable(const json_t *value)
     if (!text || !isupper((unsigned char)*text) || strlen(text) > VARIABLE_MAX ||
         text[strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")])
         return "is not a variable name of capital letters, digits and underscores";
-    const bool reserved = strcmp(text, "PATH") == 0 || strcmp(text, "HOME") == 0 ||
-                          strncmp(text, "DOCKER_", strlen("DOCKER_")) == 0 ||
-                          strncmp(text, "COMPOSE_", strlen("COMPOSE_")) == 0;
+    const bool reserved = strcmp(text, "PATH") == 0 || strcmp(text, "HOME") == 0 || rf_starts_with(text, "DOCKER_") ||
+                          rf_starts_with(text, "COMPOSE_");
     return reserved ? "is a variable that compose itself reads" : NULL;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/installed.h"
+#include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/tools/pool_mount.h"
 #include "postinstall/ceph/maintain.h"
@@ -36,11 +37,11 @@ static int check_osd(const json_t *osds, const char *uuid, const char *device, r
 {
     for (size_t i = 0; i < json_array_size(osds); i++) {
         const json_t *osd = json_array_get(osds, i);
-        if (strcmp(rf_pool_text(osd, "uuid"), uuid) == 0)
-            return json_is_true(json_object_get(osd, "up"))
+        if (rf_json_is(osd, "uuid", uuid))
+            return rf_json_true(osd, "up")
                        ? 0
                        : rf_fail(err, RF_FAILED, "the OSD on %s is down; see 'journalctl -u ceph-osd@%s'", device,
-                                 rf_pool_text(osd, "id"));
+                                 rf_json_field(osd, "id"));
     }
     return rf_fail(err, RF_FAILED, "the OSD on %s has been removed from Ceph; " RF_CEPH_WIPE, device);
 }
@@ -63,18 +64,10 @@ static unsigned groups_for(const json_t *osds)
     size_t working = 0;
     unsigned groups = FEWEST_GROUPS;
     for (size_t i = 0; i < json_array_size(osds); i++)
-        working += json_is_true(json_object_get(json_array_get(osds, i), "up"));
+        working += rf_json_true(json_array_get(osds, i), "up");
     while (2 * groups * RF_CEPH_COPIES <= working * GROUPS_PER_OSD)
         groups *= 2;
     return groups;
-}
-
-static const json_t *find_pool(const json_t *pools, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(pools); i++)
-        if (strcmp(rf_pool_text(json_array_get(pools, i), "pool_name"), name) == 0)
-            return json_array_get(pools, i);
-    return NULL;
 }
 
 /* Ceph's defaults are three copies on three hosts, and two for I/O. Several manager modules do not load on Debian 13. */
@@ -83,7 +76,7 @@ static int provide_pool(const struct rf_ceph *ceph, rf_error **err)
     const char *name = ceph->pool->name;
     rf_autojson json_t *osds = rf_ceph_osds(err),
                        *pools = osds ? rf_ceph_ask(RF_ARGV("osd", "pool", "ls", "detail"), err) : NULL;
-    const json_t *pool = find_pool(pools, name);
+    const json_t *pool = rf_json_find(pools, "pool_name", name);
     rf_autofree char *groups = rf_format("%u", groups_for(osds));
     if (!pools)
         return -1;
@@ -106,7 +99,7 @@ static int is_active(const struct rf_ceph *ceph, rf_error **err)
     const json_t *groups = json_object_get(status, "pgmap"), *states = json_object_get(groups, "pgs_by_state");
     bool active = rf_json_integer(groups, "num_pgs", 0) >= FEWEST_GROUPS;
     for (size_t i = 0; i < json_array_size(states); i++)
-        active &= strncmp(rf_pool_text(json_array_get(states, i), "state_name"), "active", strlen("active")) == 0;
+        active &= rf_starts_with(rf_json_field(json_array_get(states, i), "state_name"), "active");
     if (status && !active)
         return rf_fail(err, RF_FAILED, "some data of pool %s is unavailable; see 'sudo ceph status'", ceph->pool->name);
     return status ? 0 : -1;

@@ -2,6 +2,7 @@
 #include "postinstall/ceph/maintain.h"
 
 #include "base/core/file.h"
+#include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/run/argv.h"
 #include "postinstall/ceph/osd.h"
@@ -35,11 +36,6 @@ static int refuse(const char *what, const rf_error *cause, rf_error **err)
     return rf_fail(err, RF_BAD_MACHINE, "%s%s%s; see 'sudo ceph status'", what, why ? ": " : "", why ?: "");
 }
 
-static bool is(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 /* The states of the placement groups lag some seconds behind the OSDs', and only a manager updates them. */
 static const char *unclean(const json_t *status)
 {
@@ -50,10 +46,10 @@ static const char *unclean(const json_t *status)
         return "an OSD of Ceph is down";
     if (json_object_get(json_object_get(json_object_get(status, "health"), "checks"), "PG_DAMAGED"))
         return "Ceph has damaged copies, which 'sudo ceph pg repair' rebuilds";
-    if (!is(json_object_get(status, "mgrmap"), "available"))
+    if (!rf_json_true(json_object_get(status, "mgrmap"), "available"))
         return "Ceph has no manager";
     for (size_t i = 0; i < json_array_size(states); i++)
-        if (strncmp(rf_pool_text(json_array_get(states, i), "state_name"), "active+clean", strlen("active+clean")) != 0)
+        if (!rf_starts_with(rf_json_field(json_array_get(states, i), "state_name"), "active+clean"))
             return "Ceph is degraded, or is still moving data";
     return NULL;
 }
@@ -79,8 +75,8 @@ static int for_host(const json_t *osds, const char *host, const char *verb, rf_e
     rf_autoargv struct rf_argv argv = {0};
     rf_argv_list(&argv, RF_ARGV("osd", verb));
     for (size_t i = 0; i < json_array_size(osds); i++)
-        if (strcmp(rf_pool_text(json_array_get(osds, i), "host"), host) == 0)
-            rf_argv_add(&argv, rf_pool_text(json_array_get(osds, i), "id"));
+        if (rf_json_is(json_array_get(osds, i), "host", host))
+            rf_argv_add(&argv, rf_json_field(json_array_get(osds, i), "id"));
     rf_argv_add(&argv, NULL);
     return argv.words[2] ? rf_ceph_tell(argv.words, NULL, err) : 0;
 }
@@ -162,7 +158,7 @@ static int remove_monitors(const struct rf_ceph *ceph, rf_error **err)
 {
     rf_autojson json_t *map = rf_ceph_ask(RF_ARGV("mon", "dump"), err);
     for (size_t i = 0; i < json_array_size(json_object_get(map, "mons")); i++) {
-        const char *host = rf_pool_text(json_array_get(json_object_get(map, "mons"), i), "name");
+        const char *host = rf_json_field(json_array_get(json_object_get(map, "mons"), i), "name");
         if (has_left(ceph, host) && rf_ceph_tell(RF_ARGV("mon", "rm", host), NULL, err) < 0)
             return -1;
     }
@@ -172,12 +168,12 @@ static int remove_monitors(const struct rf_ceph *ceph, rf_error **err)
 /* Without --force, Ceph refuses the purge while it may need the OSD; a later run repeats it. */
 static int remove_osd(const json_t *osd, bool own, rf_error **err)
 {
-    const char *id = rf_pool_text(osd, "id");
+    const char *id = rf_json_field(osd, "id");
     if ((own && rf_ceph_stop_osd(id, err) < 0) ||
-        (is(osd, "in") && rf_ceph_tell(RF_ARGV("osd", "out", id), NULL, err) < 0))
+        (rf_json_true(osd, "in") && rf_ceph_tell(RF_ARGV("osd", "out", id), NULL, err) < 0))
         return -1;
     if (rf_ceph_tell(RF_ARGV("osd", "purge", id), NULL, NULL) == 0 && !own)
-        rf_ceph_tell(RF_ARGV("osd", "crush", "rm", rf_pool_text(osd, "host")), NULL, NULL); /* only if it is empty */
+        rf_ceph_tell(RF_ARGV("osd", "crush", "rm", rf_json_field(osd, "host")), NULL, NULL); /* only if it is empty */
     return 0;
 }
 
@@ -191,10 +187,9 @@ int rf_ceph_remove_former(const rf_profile *profile, rf_error **err)
     rf_autojson json_t *osds = rf_ceph_osds(err), *local = rf_ceph_local_osds(&ceph);
     for (size_t i = 0; i < json_array_size(osds); i++) {
         const json_t *osd = json_array_get(osds, i);
-        const bool replaced = strcmp(rf_pool_text(osd, "host"), ceph.host) == 0 &&
-                              json_object_size(local) >= ceph.pool->count &&
-                              !json_object_get(local, rf_pool_text(osd, "uuid"));
-        if (!is(osd, "up") && (replaced || has_left(&ceph, rf_pool_text(osd, "host"))) &&
+        const bool replaced = rf_json_is(osd, "host", ceph.host) && json_object_size(local) >= ceph.pool->count &&
+                              !json_object_get(local, rf_json_field(osd, "uuid"));
+        if (!rf_json_true(osd, "up") && (replaced || has_left(&ceph, rf_json_field(osd, "host"))) &&
             remove_osd(osd, replaced, err) < 0)
             return -1;
     }

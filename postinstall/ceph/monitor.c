@@ -109,7 +109,7 @@ int rf_ceph_start_monitor(struct rf_ceph *ceph, rf_error **err)
         return 0;
     if (!rf_is_mounted(RF_POOL_DIR))
         return rf_fail(err, RF_FAILED, "Ceph's monitor is in " RF_POOL_DIR ", which is not mounted");
-    if (strcmp(rf_pool_text(rf_ceph_settings(ceph), "founder"), ceph->cluster->self->id) == 0 && found(ceph, err) < 0)
+    if (rf_json_is(rf_ceph_settings(ceph), "founder", ceph->cluster->self->id) && found(ceph, err) < 0)
         return -1;
     return rf_exists(ceph->store) ? rf_ceph_start_daemon("mon", ceph->host, ceph->store, err) : 0;
 }

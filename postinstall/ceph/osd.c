@@ -58,9 +58,9 @@ static int identify(const struct rf_ceph *ceph, struct osd *osd, rf_error **err)
         return text ? rf_fail(err, RF_FAILED, "its label is damaged; " RF_CEPH_WIPE) : -1;
     if (!rf_json_string(label, "ready"))
         return 0;
-    if (strcmp(rf_pool_text(label, "ceph_fsid"), ceph->fsid) != 0)
+    if (!rf_json_is(label, "ceph_fsid", ceph->fsid))
         return rf_fail(err, RF_FAILED, "it belongs to an earlier Ceph, and was not written; " RF_CEPH_WIPE);
-    set_id(osd, rf_pool_text(label, "whoami"));
+    set_id(osd, rf_json_field(label, "whoami"));
     return 0;
 }
 
@@ -180,7 +180,7 @@ static const char *host_of(const json_t *buckets, const json_t *id)
         const json_t *children = json_object_get(json_array_get(buckets, i), "children");
         for (size_t j = 0; j < json_array_size(children); j++)
             if (json_equal(json_array_get(children, j), id))
-                return rf_pool_text(json_array_get(buckets, i), "name");
+                return rf_json_field(json_array_get(buckets, i), "name");
     }
     return "";
 }
@@ -194,7 +194,7 @@ json_t *rf_ceph_osds(rf_error **err)
         const json_t *osd = json_array_get(json_object_get(map, "osds"), i), *id = json_object_get(osd, "osd");
         json_array_append_new(
             osds, json_pack("{s:o,s:s,s:s,s:b,s:b}", "id", json_sprintf("%lld", json_integer_value(id)), "uuid",
-                            rf_pool_text(osd, "uuid"), "host", host_of(json_object_get(tree, "nodes"), id), "up",
+                            rf_json_field(osd, "uuid"), "host", host_of(json_object_get(tree, "nodes"), id), "up",
                             rf_json_integer(osd, "up", 0) != 0, "in", rf_json_integer(osd, "in", 0) != 0));
     }
     return osds;
@@ -205,8 +205,8 @@ size_t rf_ceph_hosts(const json_t *osds, const char *without)
     rf_autojson json_t *hosts = json_object();
     for (size_t i = 0; i < json_array_size(osds); i++) {
         const json_t *osd = json_array_get(osds, i);
-        if (json_is_true(json_object_get(osd, "up")) && json_is_true(json_object_get(osd, "in")))
-            json_object_set(hosts, rf_pool_text(osd, "host"), json_true());
+        if (rf_json_true(osd, "up") && rf_json_true(osd, "in"))
+            json_object_set(hosts, rf_json_field(osd, "host"), json_true());
     }
     json_object_del(hosts, without);
     return json_object_size(hosts);

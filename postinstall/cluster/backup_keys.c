@@ -3,6 +3,7 @@
 
 #include "base/core/config_file.h"
 #include "base/core/digest.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/sections.h"
@@ -23,15 +24,13 @@ bool rf_backup_keys_own(const char *root, const rf_profile *profile)
 json_t *rf_backup_keys_read(const char *directory, rf_error **err)
 {
     rf_autojson json_t *keys = json_object();
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format("%s/%s", directory, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
         rf_autosecret char *text = NULL;
-        if (entry->d_name[0] == '.')
+        if (entry.name[0] == '.')
             continue;
-        if (rf_read_file(path, FILE_MAX, &text, NULL, err) < 0)
+        if (rf_read_file(entry.path, FILE_MAX, &text, NULL, err) < 0)
             return NULL;
-        json_object_set_new(keys, entry->d_name, json_string(text));
+        json_object_set_new(keys, entry.name, json_string(text));
     }
     return RF_STEAL(keys);
 }
@@ -99,7 +98,7 @@ static int keep_for_own_repository(const char *root, const json_t *bundle, rf_er
     if (!profile)
         return -1;
     const char *own = profile->backup.repository;
-    const bool leads = strcmp(rf_json_string(bundle, "leader") ?: "", profile->node.id) == 0;
+    const bool leads = rf_json_is(bundle, "leader", profile->node.id);
     return own && (shared ? strcmp(own, shared) != 0 : !leads && *own == '/')
                ? rf_backup_keys_make_own(root, profile, err)
                : 0;
@@ -125,7 +124,7 @@ static int protect_leader(const char *root, const json_t *args, rf_error **err)
     rf_autojson json_t *bundle = rf_cluster_bundle_read(root, err);
     if (!bundle)
         return -1;
-    if (!password_in(bundle) || !json_is_true(json_object_get(args, "replace")) ||
+    if (!password_in(bundle) || !rf_json_true(args, "replace") ||
         rf_config_file_is(root, RF_BACKUP_KEYS "/password", password))
         return 0;
     return keep_for_own_repository(root, bundle, err);
@@ -136,5 +135,5 @@ int rf_backup_keys_accept(const char *root, const json_t *args, rf_error **err)
     rf_autofree char *directory = rf_format("%s" RF_BACKUP_KEYS, root);
     if (protect_leader(root, args, err) < 0)
         return -1;
-    return write_keys(directory, json_object_get(args, "keys"), json_is_true(json_object_get(args, "replace")), err);
+    return write_keys(directory, json_object_get(args, "keys"), rf_json_true(args, "replace"), err);
 }

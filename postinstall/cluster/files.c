@@ -26,12 +26,7 @@ static const char *const local_files[] = {
 
 static const char *guest_of(const char *set)
 {
-    return strncmp(set, GUESTS, strlen(GUESTS)) == 0 ? set + strlen(GUESTS) : NULL;
-}
-
-static bool same(const char *left, const char *right)
-{
-    return left && right && strcmp(left, right) == 0;
+    return rf_starts_with(set, GUESTS) ? set + strlen(GUESTS) : NULL;
 }
 
 static char *full_path(const char *root, const char *path)
@@ -61,7 +56,7 @@ static void list_directory(const char *root, const char *directory, json_t *path
     for (struct dirent *entry; entries && (entry = readdir(entries));) {
         struct stat status;
         rf_autofree char *path = rf_format("%s/%s", directory, entry->d_name);
-        if (same(entry->d_name, ".") || same(entry->d_name, "..") || is_local(path) ||
+        if (rf_same(entry->d_name, ".") || rf_same(entry->d_name, "..") || is_local(path) ||
             fstatat(dirfd(entries), entry->d_name, &status, AT_SYMLINK_NOFOLLOW) < 0)
             continue;
         if (S_ISDIR(status.st_mode))
@@ -108,7 +103,7 @@ static json_t *entries_of(const json_t *bundle, const char *set)
 static int add_if_changed(const char *root, const json_t *bundle, const char *set, const char *self, json_t *changed,
                           rf_error **err)
 {
-    if (!same(rf_files_owner(bundle, set), self))
+    if (!rf_same(rf_files_owner(bundle, set), self))
         return 0;
     rf_autojson json_t *paths = list_set(root, set), *entries = json_object();
     for (size_t i = 0; i < json_array_size(paths); i++)
@@ -140,7 +135,7 @@ json_t *rf_files_changed(const char *root, const json_t *bundle, const char *sel
 static bool is_set(const char *set)
 {
     for (size_t i = 0; i < RF_COUNT(leader_sets); i++)
-        if (same(set, leader_sets[i]))
+        if (rf_same(set, leader_sets[i]))
             return true;
     return guest_of(set) && *guest_of(set) && !strpbrk(guest_of(set), "./");
 }
@@ -200,15 +195,15 @@ int rf_files_install(const char *root, const json_t *previous, const json_t *nex
     json_object_foreach(json_object_get(next, "files"), set, value)
     {
         /* The owner's own files are at least as new as any bundle. */
-        const bool own = same(rf_files_owner(previous, set), self) &&
-                         (same(rf_json_string(value, "writer"), self) || same(rf_files_owner(next, set), self));
+        const bool own = rf_same(rf_files_owner(previous, set), self) &&
+                         (rf_same(rf_json_string(value, "writer"), self) || rf_same(rf_files_owner(next, set), self));
         if (!own && !json_equal(entries_of(previous, set), entries_of(next, set)) &&
             install_set(root, set, entries_of(next, set), err) < 0)
             return -1;
     }
     json_object_foreach(json_object_get(previous, "files"), set, value)
     {
-        if (!rf_files_owner(next, set) && !same(rf_files_owner(previous, set), self) &&
+        if (!rf_files_owner(next, set) && !rf_same(rf_files_owner(previous, set), self) &&
             install_set(root, set, NULL, err) < 0)
             return -1;
     }

@@ -82,8 +82,7 @@ static bool joined_with(const json_t *bundle, const struct rf_ticket *ticket)
 {
     const json_t *entry = rf_bundle_entry(bundle, "tickets", ticket->node);
     rf_autofree char *key = rf_key_public(ticket->seed);
-    return json_is_true(json_object_get(entry, "used")) && rf_json_string(entry, "key") &&
-           strcmp(rf_json_string(entry, "key"), key) == 0;
+    return rf_json_true(entry, "used") && rf_json_string(entry, "key") && rf_json_is(entry, "key", key);
 }
 
 static int join(const char *root, rf_runner *runner, const struct rf_ticket *ticket, rf_error **err)

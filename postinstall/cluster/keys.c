@@ -122,8 +122,7 @@ static size_t decoded_size(const char *text)
 bool rf_key_is_ssh(const char *text)
 {
     static const char start[] = RF_SSH_KEY_TYPE " AAAAC3NzaC1lZDI1NTE5AAAAI";
-    return text && strncmp(text, start, strlen(start)) == 0 &&
-           decoded_size(text + sizeof(RF_SSH_KEY_TYPE)) == PUBLIC_BLOB_BYTES;
+    return text && rf_starts_with(text, start) && decoded_size(text + sizeof(RF_SSH_KEY_TYPE)) == PUBLIC_BLOB_BYTES;
 }
 
 bool rf_key_is_mesh(const char *text)

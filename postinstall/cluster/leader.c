@@ -61,8 +61,7 @@ static int check_majority(const rf_cluster *cluster, rf_runner *runner, const st
 {
     const char *without = rf_json_string(change->args, "without");
     rf_autoerror rf_error *error = NULL;
-    if (json_is_true(json_object_get(change->args, "minority")) ||
-        rf_cluster_majority(cluster, answers, without, &error) == 0)
+    if (rf_json_true(change->args, "minority") || rf_cluster_majority(cluster, answers, without, &error) == 0)
         return 0;
     const char *absent = unaccounted_for(cluster, runner, answers, without);
     rf_autofree char *why = rf_error_text(error);
@@ -141,7 +140,7 @@ int rf_leader_commit(const struct rf_rpc_request *request, rf_edit *edit, json_t
     if (check_majority(cluster, request->runner, &change, answers, err) < 0)
         return rf_wrap(err, "nothing was changed");
     /* Repeating an unconfirmed change edits nothing, but must still reach a majority. */
-    const bool confirm = !json_is_true(json_object_get(request->args, "minority"));
+    const bool confirm = !rf_json_true(request->args, "minority");
     if ((confirm || !json_equal(next, current)) && distribute(cluster, request->runner, &change, err) < 0)
         return -1;
     *ret_version = rf_bundle_version(next);

@@ -14,16 +14,6 @@
 
 static const char *const key_names[] = {"host_key", "client_key", "mesh_key"};
 
-static bool same(const char *left, const char *right)
-{
-    return left && right && strcmp(left, right) == 0;
-}
-
-static bool is_set(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static json_t *section(json_t *bundle, const char *name)
 {
     if (!json_is_object(json_object_get(bundle, name)))
@@ -47,7 +37,7 @@ static void mark_guests_lost(json_t *bundle, const char *node, const char *heir)
     json_object_foreach(json_object_get(bundle, "guests"), name, guest)
     {
         const json_t *ha = json_object_get(guest, "ha");
-        if (same(rf_json_string(guest, "node"), node) && (!ha || same(rf_json_string(ha, "state"), "enabling")))
+        if (rf_same(rf_json_string(guest, "node"), node) && (!ha || rf_same(rf_json_string(ha, "state"), "enabling")))
             json_object_update_new(guest, json_pack("{s:s,s:b}", "node", heir, "lost", true));
     }
 }
@@ -55,9 +45,9 @@ static void mark_guests_lost(json_t *bundle, const char *node, const char *heir)
 static int revoke_keys(const struct rf_change *change, const char *node, rf_error **err)
 {
     json_t *member = rf_bundle_entry(change->bundle, "members", node);
-    if (!is_set(change->args, "replace"))
+    if (!rf_json_true(change->args, "replace"))
         return rf_fail(err, RF_BAD_MACHINE, "%s is already a member; if it is being rebuilt, add --replace", node);
-    if (same(node, rf_json_string(change->bundle, "leader")) || rf_rpc_result(change->answers, node))
+    if (rf_same(node, rf_json_string(change->bundle, "leader")) || rf_rpc_result(change->answers, node))
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s is still running; drain it if you can, and power it off before replacing it", node);
     for (size_t i = 0; i < RF_COUNT(key_names); i++)
@@ -73,7 +63,7 @@ int rf_edit_ticket(const struct rf_change *change, rf_error **err)
     const json_t *member = rf_bundle_entry(change->bundle, "members", node);
     if (check_listed(change->bundle, node, err) < 0)
         return -1;
-    if (!member && is_set(change->args, "replace"))
+    if (!member && rf_json_true(change->args, "replace"))
         return rf_fail(err, RF_BAD_MACHINE, "%s is not a member, so there is nothing to replace; omit --replace", node);
     if (json_object_get(member, "client_key") && revoke_keys(change, node, err) < 0)
         return -1;
@@ -86,7 +76,7 @@ static json_t *find_ticket(const json_t *bundle, const char *id, const char **re
     json_t *ticket;
     json_object_foreach(json_object_get(bundle, "tickets"), *ret_node, ticket)
     {
-        if (same(rf_json_string(ticket, "id"), id))
+        if (rf_same(rf_json_string(ticket, "id"), id))
             return ticket;
     }
     return NULL;
@@ -96,7 +86,7 @@ static size_t keys_in_common(const json_t *member, const json_t *keys)
 {
     size_t count = 0;
     for (size_t i = 0; i < RF_COUNT(key_names); i++)
-        count += same(rf_json_string(member, key_names[i]), rf_json_string(keys, key_names[i]));
+        count += rf_same(rf_json_string(member, key_names[i]), rf_json_string(keys, key_names[i]));
     return count;
 }
 
@@ -119,16 +109,16 @@ static int check_keys(const json_t *bundle, const json_t *keys, rf_error **err)
 static int check_joiner(const json_t *bundle, const json_t *joiner, rf_error **err)
 {
     const char *version = rf_json_string(joiner, "version");
-    if (!same(version, RF_VERSION))
+    if (!rf_same(version, RF_VERSION))
         return rf_fail(err, RF_BAD_MACHINE,
                        "version mismatch: the leader runs Richtfest " RF_VERSION " and the joining node %.32s; "
                        "upgrade the older one",
                        version ? version : "an unknown version");
-    if (is_set(joiner, "encrypted") != is_set(bundle, "encrypted"))
+    if (rf_json_true(joiner, "encrypted") != rf_json_true(bundle, "encrypted"))
         return rf_fail(err, RF_BAD_MACHINE,
                        "every member stores all secrets, so all or none must be encrypted; reinstall the joining node "
                        "%s storage.encryption",
-                       is_set(bundle, "encrypted") ? "with" : "without");
+                       rf_json_true(bundle, "encrypted") ? "with" : "without");
     return check_keys(bundle, json_object_get(joiner, "keys"), err);
 }
 
@@ -173,9 +163,9 @@ static int check_ticket(const json_t *bundle, const char *id, const json_t *join
     const json_t *ticket = find_ticket(bundle, id, &node), *keys = json_object_get(joiner, "keys");
     if (!ticket)
         return rf_fail(err, RF_BAD_MACHINE, "the ticket was superseded or revoked; use the newest one");
-    if (!same(rf_json_string(joiner, "node"), node))
+    if (!rf_same(rf_json_string(joiner, "node"), node))
         return rf_fail(err, RF_BAD_MACHINE, "the ticket is only valid for node %s", node);
-    if (is_set(ticket, "used")) {
+    if (rf_json_true(ticket, "used")) {
         if (keys_in_common(rf_bundle_entry(bundle, "members", node), keys) == RF_COUNT(key_names))
             return 0; /* the same machine resumes an interrupted join */
         return rf_fail(err, RF_BAD_MACHINE,
@@ -185,10 +175,8 @@ static int check_ticket(const json_t *bundle, const char *id, const json_t *join
     }
     const struct rf_ticket expiry = {.node = node, .expires = (time_t)rf_json_integer(ticket, "expires", 0)};
     rf_autoerror rf_error *expired = NULL;
-    if (rf_ticket_check_expiry(&expiry, &expired) < 0) {
-        rf_autofree char *why = rf_error_text(expired);
-        return rf_fail(err, RF_BAD_MACHINE, "%s", why);
-    }
+    if (rf_ticket_check_expiry(&expiry, &expired) < 0)
+        return rf_fail_as(err, RF_BAD_MACHINE, expired);
     return 1;
 }
 
@@ -212,7 +200,7 @@ static bool holds_replica(const json_t *guest, const char *node)
 {
     const json_t *nodes = json_object_get(json_object_get(guest, "ha"), "nodes");
     for (size_t i = 0; i < json_array_size(nodes); i++)
-        if (same(json_string_value(json_array_get(nodes, i)), node))
+        if (rf_same(json_string_value(json_array_get(nodes, i)), node))
             return true;
     return false;
 }
@@ -221,10 +209,10 @@ static bool holds_replica(const json_t *guest, const char *node)
 static bool holds_last_copy(const struct rf_change *change, const json_t *guest, const char *node)
 {
     const char *host = rf_json_string(guest, "node");
-    if (!host || !same(rf_json_string(guest, "standby"), node))
+    if (!host || !rf_same(rf_json_string(guest, "standby"), node))
         return false;
-    return is_set(guest, "lost") ||
-           (!same(host, rf_json_string(change->bundle, "leader")) && !rf_rpc_result(change->answers, host));
+    return rf_json_true(guest, "lost") ||
+           (!rf_same(host, rf_json_string(change->bundle, "leader")) && !rf_rpc_result(change->answers, host));
 }
 
 static int check_guests(const struct rf_change *change, const char *node, rf_error **err)
@@ -235,7 +223,7 @@ static int check_guests(const struct rf_change *change, const char *node, rf_err
     json_object_foreach(json_object_get(change->bundle, "guests"), name, guest)
     {
         const json_t *move = json_object_get(guest, "move");
-        if (same(rf_json_string(move, "from"), node) || same(rf_json_string(move, "to"), node))
+        if (rf_same(rf_json_string(move, "from"), node) || rf_same(rf_json_string(move, "to"), node))
             return rf_fail(err, RF_BAD_MACHINE, "%s takes part in an unfinished move of %s; complete that first", node,
                            name);
         if (holds_replica(guest, node))
@@ -248,7 +236,7 @@ static int check_guests(const struct rf_change *change, const char *node, rf_err
                 "%s may have the only copy of %s; run `richtfest guest failover %s` there and move the guest "
                 "away, or add --abandon-guests to give the copy up",
                 node, name, name);
-        if (same(rf_json_string(guest, "node"), node))
+        if (rf_same(rf_json_string(guest, "node"), node))
             rf_append(&hosted, "%s%s", hosted ? ", " : "", name);
     }
     if (hosted && rf_rpc_result(change->answers, node))
@@ -266,7 +254,7 @@ int rf_edit_remove(const struct rf_change *change, rf_error **err)
     const char *node = rf_json_string(change->args, "node");
     if (!rf_bundle_entry(change->bundle, "members", node) && !rf_bundle_entry(change->bundle, "tickets", node))
         return rf_fail(err, RF_BAD_MACHINE, "%s is not a member; see `richtfest status --cluster`", node ? node : "-");
-    if (same(node, rf_json_string(change->bundle, "leader")))
+    if (rf_same(node, rf_json_string(change->bundle, "leader")))
         return rf_fail(err, RF_BAD_MACHINE, "%s is the leader; run `richtfest cluster takeover` on another node first",
                        node);
     if (rf_bundle_entry(change->bundle, "members", node)) {
@@ -303,7 +291,7 @@ char *rf_cluster_ticket(const rf_cluster *cluster, rf_runner *runner, const stru
 
 static json_t *removal_args(const rf_cluster *cluster, const struct rf_removal *removal, rf_error **err)
 {
-    if (same(removal->node, cluster->self->id)) {
+    if (rf_same(removal->node, cluster->self->id)) {
         rf_fail(err, RF_BAD_MACHINE, "a node cannot remove itself; run this command on a member that stays");
         return NULL;
     }

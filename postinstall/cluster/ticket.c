@@ -76,7 +76,7 @@ int rf_ticket_parse(const char *text, struct rf_ticket *ret_ticket, rf_error **e
 {
     rf_autosecret char *copy = rf_strdup(text + strspn(text, BLANKS));
     rf_autoticket struct rf_ticket ticket = {0};
-    if (strncmp(copy, PREFIX, strlen(PREFIX)) != 0)
+    if (!rf_starts_with(copy, PREFIX))
         return rf_fail(err, RF_USAGE, "this is not a ticket; create one with `richtfest cluster ticket NODE`");
     rf_autosecret char *fields = rf_strdup(copy + strlen(PREFIX));
     char *checksum = fields;
@@ -97,12 +97,10 @@ int rf_ticket_read(const char *path, struct rf_ticket *ret_ticket, rf_error **er
 {
     rf_autosecret char *text = NULL;
     rf_autoerror rf_error *error = NULL;
-    if (strncmp(path, PREFIX, strlen(PREFIX)) == 0)
+    if (rf_starts_with(path, PREFIX))
         return rf_fail(err, RF_USAGE, "expected the name of a file that holds the ticket, or - for standard input");
-    if (rf_read_file(strcmp(path, "-") == 0 ? "/dev/stdin" : path, RF_TICKET_MAX, &text, NULL, &error) < 0) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_USAGE, "cannot read the ticket: %s", why);
-    }
+    if (rf_read_file(strcmp(path, "-") == 0 ? "/dev/stdin" : path, RF_TICKET_MAX, &text, NULL, &error) < 0)
+        return rf_fail_from(err, RF_USAGE, error, "cannot read the ticket");
     return rf_ticket_parse(text, ret_ticket, err) < 0 ? rf_wrap(err, "%s", path) : 0;
 }
 

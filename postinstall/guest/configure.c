@@ -43,10 +43,9 @@ static int record(const struct rf_node_guest *guest, const char *file, const cha
     char kept[RF_SHA256_HEX];
     rf_secret_kept_digest(guest, kept);
     rf_autojson json_t *json = json_pack("{s:s,s:s,s:s}", "digest", digest, "kept", kept, "programs", programs);
-    rf_autofree char *text = rf_json_text(json);
     if (rf_make_dirs(state, 0700, err) < 0)
         return -1;
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, json, err);
 }
 
 char *rf_configure_recorded(const char *path, const char *key)
@@ -163,8 +162,7 @@ static int forget(const struct rf_node_guest *guest, const char *key, rf_error *
     if (!known)
         return 0;
     json_object_set_new(known, key, json_string(""));
-    rf_autofree char *text = rf_json_text(known);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, known, err);
 }
 
 /* What the guest is told, and by whom. */

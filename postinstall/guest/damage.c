@@ -49,7 +49,7 @@ static enum finding check_header(rf_runner *runner, const char *path, rf_error *
         return damaged(err, "'qemu-img info' cannot open it");
     rf_autojson json_t *info = json_loads(result.out, 0, NULL);
     const json_t *details = json_object_get(json_object_get(info, "format-specific"), "data");
-    return json_is_true(json_object_get(details, "corrupt")) ? damaged(err, "QEMU has marked it corrupt") : INTACT;
+    return rf_json_true(details, "corrupt") ? damaged(err, "QEMU has marked it corrupt") : INTACT;
 }
 
 /* The tables of an image `in_use` change while they are read. */

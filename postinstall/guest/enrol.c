@@ -131,14 +131,13 @@ int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
     rf_autofree char *path = rf_guest_state_path(guest, RECORD), *state = rf_guest_state_path(guest, "");
     rf_autojson json_t *pending = rf_secret_pending(guest), *request = request_of(guest, pending);
     rf_autojson json_t *now = record_now(guest);
-    rf_autofree char *text = rf_json_text(now);
     if (rf_make_dirs(state, 0700, err) < 0)
         return -1;
     if (guest->directory->existing && rf_existing_enrol(env, guest, request, err) < 0)
         return -1;
     if (!guest->directory->existing && enrol_with_probes(env, guest, directory, request, seconds, err) < 0)
         return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, now, err);
 }
 
 static int enrol_apply(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -165,7 +164,7 @@ char *rf_enrol_join_data(const struct rf_node_guest *guest, rf_error **err)
         rf_wrap(err, "domain controller %s", controller);
     else if (result.status)
         rf_fail(err, RF_FAILED, "domain controller %s: %s", controller, rf_printable(result.err));
-    else if (strncmp(result.out, JOIN_DATA, strlen(JOIN_DATA)) != 0)
+    else if (!rf_starts_with(result.out, JOIN_DATA))
         rf_fail(err, RF_FAILED, "%s has outdated programs; run 'richtfest apply --node' first", controller);
     else
         return rf_format("%.*s", (int)strcspn(result.out + strlen(JOIN_DATA), "\n"), result.out + strlen(JOIN_DATA));

@@ -38,8 +38,7 @@ int rf_fetch_remember(const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, RECORD), *url = rf_url_public(rf_guest_fetch_url(guest));
     rf_autojson json_t *json = json_pack("{s:s,s:s}", "sha256", rf_guest_fetch_sha256(guest), "url", url);
-    rf_autofree char *text = rf_json_text(json);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, json, err);
 }
 
 char *rf_fetch_remembered(const struct rf_node_guest *guest)

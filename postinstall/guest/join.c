@@ -69,10 +69,8 @@ static int join_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         const int invited = invite(guest, "join", &request, &why);
         if (invited > 0)
             break;
-        if (invited < 0 || rf_now() > began + seconds || stays_off(rf_manager_of(guest))) {
-            rf_autofree char *text = rf_error_text(why);
-            return rf_fail(err, RF_FAILED, "manager %s: %s", guest->asked->joins, text);
-        }
+        if (invited < 0 || rf_now() > began + seconds || stays_off(rf_manager_of(guest)))
+            return rf_fail_from(err, RF_FAILED, why, "manager %s", guest->asked->joins);
     }
     rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
     return rf_guest_exec(env, agent, guest->recipe->join, request, seconds, err);

@@ -4,12 +4,12 @@
 #include "base/core/base64.h"
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/probe/probe.h"
 
-#include <dirent.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <zlib.h>
@@ -34,10 +34,9 @@ static void add(json_t *programs, const char *directory, const char *name)
 
 static void add_all(json_t *programs, const char *directory)
 {
-    rf_autodir DIR *entries = opendir(directory);
-    for (struct dirent *entry; entries && (entry = readdir(entries));)
-        if (entry->d_name[0] != '.')
-            add(programs, directory, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);)
+        if (entry.name[0] != '.')
+            add(programs, directory, entry.name);
 }
 
 /* {"guest.py": [mode, text], …}; NULL where this machine does not have them. */
@@ -142,9 +141,8 @@ int rf_programs_refuse(const struct rf_node_guest *guest, const rf_error *why, b
     const char *known = rf_json_string(before, "programs");
     const json_int_t tries = known && strcmp(known, digest) == 0 ? rf_json_integer(before, "tries", 0) : 0;
     rf_autojson json_t *now = json_pack("{s:s,s:I,s:s}", "programs", digest, "tries", tries + 1, "words", line);
-    rf_autofree char *text = rf_json_text(now);
     *ret_again = tries + 1 < TRIES;
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, now, err);
 }
 
 int rf_programs_taken(const struct rf_node_guest *guest, rf_error **err)

@@ -94,8 +94,7 @@ static int settle_apply(struct rf_step_env *env, const void *arg, rf_error **err
         rf_configure_settled(guest, err) < 0 || rf_grow_remember(guest, guest->disk, err) < 0)
         return -1;
     rf_autojson json_t *facts = json_pack("{s:s,s:s}", "uuid", guest->uuid, "recipe", guest->recipe->name);
-    rf_autofree char *text = rf_json_text(facts);
-    if (rf_write_file(mark, text, strlen(text), 0600, err) < 0)
+    if (rf_json_save(mark, facts, err) < 0)
         return -1;
     rf_artefact_tidy(guest->node);
     return rf_secret_remove(guest,

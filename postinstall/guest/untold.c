@@ -56,8 +56,7 @@ static int remember_admins(const struct rf_node_guest *guest, json_t *admins, rf
     rf_autofree char *path = rf_guest_state_path(guest, RF_FORMER_ADMINS_FILE);
     rf_autojson json_t *former = rf_json_load(path, FILE_MAX, NULL) ?: json_pack("{s:[]}", "admins");
     json_array_extend(json_object_get(former, "admins"), admins);
-    rf_autofree char *text = rf_json_text(former);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, former, err);
 }
 
 /* Said before it is written down: a kill between them says it twice. */
@@ -65,7 +64,7 @@ static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err
 {
     const struct rf_node_guest *guest = arg;
     rf_autojson json_t *now = wanted(guest), *then = recorded(guest);
-    rf_autofree char *names = then ? changed(then, now) : NULL, *text = rf_json_text(now);
+    rf_autofree char *names = then ? changed(then, now) : NULL;
     rf_autofree char *path = rf_guest_state_path(guest, RF_UNTOLD_FILE), *state = rf_guest_state_path(guest, "");
     if (names)
         rf_emit_message(env->events, RF_PROGRESS,
@@ -75,7 +74,7 @@ static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err
                         strstr(names, "node.admins") ? "; admins removed from node.admins can still log in" : "");
     if (names && strstr(names, "node.admins") && remember_admins(guest, json_object_get(then, "admins"), err) < 0)
         return -1;
-    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_json_save(path, now, err);
 }
 
 const struct rf_step_ops rf_step_untold = {"untold", untold_probe, untold_apply, NULL};

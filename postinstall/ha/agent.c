@@ -22,7 +22,7 @@ int rf_agent_define(rf_libvirt *libvirt, const struct rf_replica *replica, const
     struct rf_domain_status status;
     if (rf_domain_status(libvirt, name, &status, err) < 0)
         return -1;
-    if (status.defined && (status.active || replica->moving || rf_ha_same(replica->host, self)))
+    if (status.defined && (status.active || replica->moving || rf_same(replica->host, self)))
         return 0;
     return rf_definition_restore(libvirt, "", name, err);
 }

@@ -78,7 +78,7 @@ xmlDoc *rf_cib_base(const rf_cluster *cluster, unsigned wait_seconds)
     xmlNode *constraints = rf_xml_add(root, "constraints", NULL);
     for (size_t i = 0; i < cluster->members_count; i++) {
         const char *node = cluster->members[i].id;
-        const bool drained = json_is_true(json_object_get(rf_cluster_setting(cluster, "drained"), node));
+        const bool drained = rf_json_true(rf_cluster_setting(cluster, "drained"), node);
         rf_autofree char *id = rf_format(RF_CIB_FRONT "-on-%s", node);
         rf_xml_add(constraints, "rsc_location", "id", id, "rsc", RF_CIB_FRONT, "node", node, "score",
                    drained ? "-10000" : "0", NULL);
@@ -202,7 +202,7 @@ xmlDoc *rf_cib_pooled_guest(const rf_cluster *cluster, const struct rf_replica *
     xmlNode *constraints = rf_xml_add(rf_xml_root(document), "constraints", NULL);
     for (size_t i = 0; i < cluster->members_count; i++) {
         const char *node = cluster->members[i].id;
-        const char *other = json_is_true(json_object_get(rf_cluster_setting(cluster, "drained"), node)) ? "0" : "50";
+        const char *other = rf_json_true(rf_cluster_setting(cluster, "drained"), node) ? "0" : "50";
         rf_autofree char *id = rf_format("%s-on-%s", guest, node);
         rf_xml_add(constraints, "rsc_location", "id", id, "rsc", guest, "node", node, "score",
                    strcmp(node, replica->host) == 0 ? "100" : other, NULL);

@@ -25,11 +25,6 @@ void rf_ha_clear(struct rf_ha *ha)
     rf_cluster_free(RF_STEAL(ha->cluster));
 }
 
-bool rf_ha_same(const char *left, const char *right)
-{
-    return left && right && strcmp(left, right) == 0;
-}
-
 static char *lock_path(const char *kind, const char *name, rf_error **err)
 {
     return rf_make_dirs(RF_HA_RUN, 0700, err) < 0 ? NULL : rf_format(RF_HA_RUN "/%s-%s.lock", kind, name);

@@ -23,9 +23,6 @@ int rf_ha_reload(struct rf_ha *ha, rf_error **err);
 void rf_ha_clear(struct rf_ha *ha);
 #define rf_autoha RF_CLEANUP(rf_ha_clear)
 
-/* Whether both are set and equal. */
-bool rf_ha_same(const char *left, const char *right);
-
 /* Waits for the node-local lock KIND-NAME. */
 int rf_ha_lock(const char *kind, const char *name, struct rf_lock *ret_lock, rf_error **err);
 

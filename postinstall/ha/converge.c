@@ -71,7 +71,7 @@ static int tend(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, co
     if (fence.peer && replica->state == RF_REPLICA_ACTIVE && rf_drbd_in_sync(&state) && owner &&
         rf_unfence_peer(ha->env->runner, &fence, err) < 0)
         return -1;
-    return rf_ha_same(replica->host, self) ? tend_hosted(ha, pacemaker, replica, err) : 0;
+    return rf_same(replica->host, self) ? tend_hosted(ha, pacemaker, replica, err) : 0;
 }
 
 /* A cluster without quorum is no failure of this node; `status` reports it. */

@@ -149,14 +149,13 @@ int rf_ha_promote(const rf_node_model *model, rf_runner *runner, const char *nam
         return rf_fail(err, RF_BAD_MACHINE, "the replica of %s on this node is already primary", name);
     if (!rf_pacemaker_quorate(&pacemaker) || !rf_pacemaker_down(&pacemaker, peer))
         return rf_fail(err, RF_BAD_MACHINE, "this node must have quorum, and %s must be off", peer);
-    if (!rf_ha_same(state.disk, "UpToDate") && !rf_ha_same(state.disk, "Consistent") &&
-        !rf_ha_same(state.disk, "Outdated"))
+    if (!rf_same(state.disk, "UpToDate") && !rf_same(state.disk, "Consistent") && !rf_same(state.disk, "Outdated"))
         return rf_fail(err, RF_BAD_MACHINE,
                        "the replica of %s on this node is incomplete; run `richtfest backup restore %s`", name, name);
     if (rf_pacemaker_remove_constraint(runner, fence, err) < 0)
         return -1;
-    if (!rf_ha_same(state.disk, "UpToDate") && (rf_drbdadm(runner, "primary", "--force", replica.volume, err) < 0 ||
-                                                rf_drbdadm(runner, "secondary", NULL, replica.volume, err) < 0))
+    if (!rf_same(state.disk, "UpToDate") && (rf_drbdadm(runner, "primary", "--force", replica.volume, err) < 0 ||
+                                             rf_drbdadm(runner, "secondary", NULL, replica.volume, err) < 0))
         return -1;
     return rf_run_argv(runner, RF_ARGV("crm_resource", "--refresh", "--resource", disk), err);
 }

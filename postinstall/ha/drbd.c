@@ -113,22 +113,22 @@ uint64_t rf_drbd_written(const struct rf_replica *replica)
 
 bool rf_drbd_connected(const struct rf_drbd_state *state)
 {
-    return rf_ha_same(state->peer_role, "Primary") || rf_ha_same(state->peer_role, "Secondary");
+    return rf_same(state->peer_role, "Primary") || rf_same(state->peer_role, "Secondary");
 }
 
 bool rf_drbd_in_sync(const struct rf_drbd_state *state)
 {
-    return rf_drbd_connected(state) && rf_ha_same(state->disk, "UpToDate") && rf_ha_same(state->peer_disk, "UpToDate");
+    return rf_drbd_connected(state) && rf_same(state->disk, "UpToDate") && rf_same(state->peer_disk, "UpToDate");
 }
 
 bool rf_drbd_primary(const struct rf_drbd_state *state)
 {
-    return rf_ha_same(state->role, "Primary");
+    return rf_same(state->role, "Primary");
 }
 
 bool rf_drbd_peer_primary(const struct rf_drbd_state *state)
 {
-    return rf_ha_same(state->peer_role, "Primary");
+    return rf_same(state->peer_role, "Primary");
 }
 
 /* Hosts are matched by address, because host names may change or be equal. Two primaries are for live moves. With
@@ -235,7 +235,7 @@ static int wait_volume(const struct rf_replica *replica, size_t index, const cha
     do {
         const struct rf_drbd_state state = rf_drbd_volume_state(replica, index);
         for (size_t i = 0; peer_disks[i]; i++)
-            if (rf_ha_same(state.connection, "Connected") && rf_ha_same(state.peer_disk, peer_disks[i]))
+            if (rf_same(state.connection, "Connected") && rf_same(state.peer_disk, peer_disks[i]))
                 return 0;
     } while (rf_ha_pause(deadline));
     return rf_fail(err, RF_FAILED, "DRBD did not connect disk %zu to its peer; see `journalctl -k`", index + 1);
@@ -247,7 +247,7 @@ int rf_drbd_declare_equal(rf_runner *runner, const struct rf_replica *replica, s
         rf_autofree char *device = rf_replica_device(replica, i);
         if (wait_volume(replica, i, RF_ARGV("Inconsistent", "UpToDate"), err) < 0)
             return -1;
-        if (rf_ha_same(rf_drbd_volume_state(replica, i).disk, "Inconsistent") &&
+        if (rf_same(rf_drbd_volume_state(replica, i).disk, "Inconsistent") &&
             (rf_run_argv(runner, RF_ARGV("drbdsetup", "new-current-uuid", device, "--clear-bitmap"), err) < 0 ||
              wait_volume(replica, i, RF_ARGV("UpToDate"), err) < 0))
             return -1;

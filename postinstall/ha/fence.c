@@ -45,7 +45,7 @@ static enum rf_fence_result attempt(rf_runner *runner, const struct rf_fence *fe
         return RF_FENCE_UNDECIDED;
     rf_autofree char *owner = rf_pacemaker_fence_owner(&pacemaker, fence->volume);
     const bool down = rf_pacemaker_down(&pacemaker, fence->peer);
-    if (owner && !rf_ha_same(owner, fence->self))
+    if (owner && !rf_same(owner, fence->self))
         return lose(fence);
     if (!down && !peer_answers(runner, fence))
         return RF_FENCE_UNDECIDED;
@@ -91,7 +91,7 @@ int rf_unfence_peer(rf_runner *runner, const struct rf_fence *fence, rf_error **
     const struct rf_drbd_state state = rf_drbd_state(fence->minor);
     rf_autofree char *owner = rf_pacemaker_fence_owner(&pacemaker, fence->volume);
     rf_autofree char *id = rf_format(RF_CIB_FENCE, fence->volume);
-    if (!rf_ha_same(owner, fence->self) || !rf_drbd_in_sync(&state))
+    if (!rf_same(owner, fence->self) || !rf_drbd_in_sync(&state))
         return 0;
     return rf_pacemaker_remove_constraint(runner, id, err);
 }

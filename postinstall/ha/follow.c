@@ -27,7 +27,7 @@ static int follow_front(struct rf_ha *ha, rf_error **err)
 static int forget(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
     rf_autolock struct rf_lock lock = {0};
-    if (rf_ha_same(replica->host, ha->cluster->self->id) || replica->moving)
+    if (rf_same(replica->host, ha->cluster->self->id) || replica->moving)
         return 0;
     if (rf_ha_lock("domain", replica->guest, &lock, err) < 0)
         return -1;
@@ -44,11 +44,11 @@ static int adopt(const struct rf_ha *ha, const struct rf_replica *replica, rf_er
     if (rf_ha_lock("domain", replica->guest, &lock, err) < 0 ||
         rf_agent_define(ha->model->libvirt, replica, self, err) < 0)
         return -1;
-    if (rf_ha_same(replica->host, self) && !replica->moving)
+    if (rf_same(replica->host, self) && !replica->moving)
         return rf_definition_save(ha->model->libvirt, "", replica->guest, err);
     rf_lock_release(&lock);
     json_t *change = json_pack("{s:s,s:n}", "node", self, "move");
-    if (!rf_ha_same(replica->host, self) && !replica->stopped)
+    if (!rf_same(replica->host, self) && !replica->stopped)
         json_object_set_new(change, "ha",
                             json_pack("{s:o}", "failover", rf_ha_failover_record(replica, self, time(NULL))));
     return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, change, true, err);
@@ -59,7 +59,7 @@ static int follow_start(const struct rf_ha *ha, const struct rf_pacemaker *pacem
                         rf_error **err)
 {
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume), *node = rf_pacemaker_location(pacemaker, id);
-    if (!replica->shut_down || node || !rf_ha_same(replica->host, ha->cluster->self->id) ||
+    if (!replica->shut_down || node || !rf_same(replica->host, ha->cluster->self->id) ||
         rf_agent_held(replica->guest) || !rf_domain_process(replica->guest))
         return 0;
     return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, json_pack("{s:{s:n}}", "ha", "shut_down"), true,
@@ -89,7 +89,7 @@ static int follow_guest(const struct rf_ha *ha, const struct rf_pacemaker *pacem
     const bool alone = rf_pacemaker_down(pacemaker, peer);
     if (!rf_pacemaker_quorate(pacemaker) || (replica->moving && !alone))
         return forget(ha, replica, err);
-    if (rf_pacemaker_moving(pacemaker, replica->volume) && (alone || rf_ha_same(replica->host, self)) &&
+    if (rf_pacemaker_moving(pacemaker, replica->volume) && (alone || rf_same(replica->host, self)) &&
         end_move(ha, replica, err) < 0)
         return -1;
     const struct rf_drbd_state state = rf_drbd_state(replica->minor);

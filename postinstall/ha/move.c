@@ -24,7 +24,7 @@ static int wait_role(rf_runner *runner, const char *volume, const char *node, bo
         if (rf_pacemaker_promoted(&pacemaker, volume, node) == primary)
             return 0;
         rf_autofree char *owner = rf_pacemaker_fence_owner(&pacemaker, volume);
-        if (primary && owner && !rf_ha_same(owner, node))
+        if (primary && owner && !rf_same(owner, node))
             return rf_fail(err, RF_FAILED, "the replication link to %s has failed", node);
     } while (rf_ha_pause(deadline));
     return rf_fail(err, RF_FAILED, "Pacemaker has not %s %s on %s; see `crm_mon -1`", primary ? "promoted" : "demoted",
@@ -37,16 +37,16 @@ int rf_ha_move_begin(const rf_cluster *cluster, rf_runner *runner, const char *n
     struct rf_replica replica;
     if (!rf_replica_in_use(cluster, name, &replica))
         return rf_fail(err, RF_FAILED, "the disk of %s is not replicated yet", name);
-    if (!rf_ha_same(rf_replica_peer(&replica, cluster->self->id), target))
+    if (!rf_same(rf_replica_peer(&replica, cluster->self->id), target))
         return rf_fail(err, RF_BAD_MACHINE, "%s can only move between its replicas on %s and %s", name,
                        replica.nodes[0], replica.nodes[1]);
     if (rf_pacemaker_read(runner, &pacemaker, err) < 0)
         return -1;
     rf_autojson json_t *protection = rf_protection_query(cluster, runner, &pacemaker, &replica, 0);
-    if (!json_is_true(json_object_get(protection, "protected")) &&
-        !rf_ha_same(rf_json_string(protection, "reason"), RF_PROTECTION_NO_SPARE_VOTE))
+    if (!rf_json_true(protection, "protected") &&
+        !rf_same(rf_json_string(protection, "reason"), RF_PROTECTION_NO_SPARE_VOTE))
         return rf_fail(err, RF_BAD_MACHINE, "%s cannot move now: %s", name, rf_json_string(protection, "detail"));
-    if (!rf_ha_same(rf_json_string(protection, "standby"), target))
+    if (!rf_same(rf_json_string(protection, "standby"), target))
         return rf_fail(err, RF_BAD_MACHINE, "%s already runs on %s", name, target);
     if (set_mode(runner, replica.volume, true, true, err) < 0)
         return -1;

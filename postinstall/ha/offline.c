@@ -9,7 +9,7 @@
 static int require_current(const struct rf_replica *replica, rf_error **err)
 {
     const struct rf_drbd_state state = rf_drbd_replica_state(replica);
-    if (rf_drbd_primary(&state) && !rf_drbd_peer_primary(&state) && rf_ha_same(state.disk, "UpToDate"))
+    if (rf_drbd_primary(&state) && !rf_drbd_peer_primary(&state) && rf_same(state.disk, "UpToDate"))
         return 0;
     return rf_fail(err, RF_FAILED, "the replica of %s on this node is not primary and current; see 'richtfest status'",
                    replica->guest);
@@ -26,7 +26,7 @@ int rf_offline_applies(const struct rf_node_guest *guest, rf_error **err)
         return -1;
     if (!replica.stopped)
         return rf_fail(err, RF_FAILED, "%s is highly available and does not run here; back it up where it runs", name);
-    if (!rf_ha_same(replica.host, ha.cluster->self->id))
+    if (!rf_same(replica.host, ha.cluster->self->id))
         return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, replica.host);
     if (replica.pool)
         return 0;

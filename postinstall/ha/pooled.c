@@ -89,7 +89,7 @@ int rf_pooled_move_begin(const rf_cluster *cluster, rf_runner *runner, const cha
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica.volume), *node = rf_pacemaker_location(&pacemaker, id);
     if (!rf_pacemaker_quorate(&pacemaker) || !rf_pacemaker_online(&pacemaker, target))
         return rf_fail(err, RF_BAD_MACHINE, "%s cannot move now: %s is not online in Pacemaker", name, target);
-    if (!replica.stopped && !rf_ha_same(node, cluster->self->id))
+    if (!replica.stopped && !rf_same(node, cluster->self->id))
         return rf_fail(err, RF_BAD_MACHINE, "%s cannot move now: Pacemaker has not started it on this node", name);
     return set_moving(runner, &replica, true, err);
 }
@@ -117,11 +117,10 @@ int rf_pooled_move_end(const rf_cluster *cluster, rf_runner *runner, const char 
 static bool must_end_move(const rf_cluster *cluster, const struct rf_pacemaker *pacemaker, const char *name)
 {
     const json_t *intent = json_object_get(rf_cluster_guest(cluster, name), "move");
-    const char *source = rf_pool_text(intent, "from"), *target = rf_pool_text(intent, "to");
+    const char *source = rf_json_field(intent, "from"), *target = rf_json_field(intent, "to");
     if (!rf_pacemaker_down(pacemaker, source))
-        return rf_pacemaker_down(pacemaker, target) && rf_ha_same(source, cluster->self->id);
-    return rf_pacemaker_down(pacemaker, target) ? cluster->leader == cluster->self
-                                                : rf_ha_same(target, cluster->self->id);
+        return rf_pacemaker_down(pacemaker, target) && rf_same(source, cluster->self->id);
+    return rf_pacemaker_down(pacemaker, target) ? cluster->leader == cluster->self : rf_same(target, cluster->self->id);
 }
 
 /* Half a migrated guest cannot run. Both nodes had the disks attached, so even their owner seizes them. */
@@ -145,7 +144,7 @@ int rf_pooled_follow(const struct rf_ha *ha, const struct rf_pacemaker *pacemake
         return 0;
     if (replica->moving)
         return must_end_move(cluster, pacemaker, replica->guest) ? end_move(ha, replica, err) : 0;
-    const bool hosted = rf_ha_same(replica->host, cluster->self->id);
+    const bool hosted = rf_same(replica->host, cluster->self->id);
     const bool heir = cluster->leader == cluster->self && rf_pacemaker_down(pacemaker, replica->host);
     const bool off = (replica->stopped || replica->state != RF_REPLICA_ACTIVE) && !rf_pacemaker_active(pacemaker, id);
     if ((hosted || heir) && rf_pacemaker_moving(pacemaker, replica->volume) &&

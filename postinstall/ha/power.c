@@ -31,7 +31,7 @@ static int find_hosted(struct rf_ha *ha, const char *name, struct rf_replica *re
 {
     if (rf_ha_find(ha, name, ret_replica, err) < 0)
         return -1;
-    if (!rf_ha_same(ret_replica->host, ha->cluster->self->id))
+    if (!rf_same(ret_replica->host, ha->cluster->self->id))
         return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, ret_replica->host);
     return 0;
 }

@@ -47,7 +47,7 @@ static void add_unpublished(json_t *problems, const rf_node_model *model, time_t
     for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &replica);) {
         const time_t since = rf_record_failing_since(model->root, replica.guest);
         rf_autofree char *key = rf_format("ha/%s/firmware", replica.guest);
-        if (since && now - since >= UNPUBLISHED_SECONDS && rf_ha_same(replica.host, model->cluster->self->id))
+        if (since && now - since >= UNPUBLISHED_SECONDS && rf_same(replica.host, model->cluster->self->id))
             add(problems, key,
                 "changes to the definition, UEFI variables or TPM of guest %s do not reach the other node, and a "
                 "failover would lose them; see 'journalctl -u richtfest-ha-publish-%s'",

@@ -55,8 +55,7 @@ static bool guest_runs(const struct rf_protection_input *input, const char *acti
                unprotected(verdict, "failover", "%s is lost or shutting down", active);
     if (owner && !rf_pacemaker_online(input->pacemaker, owner))
         return unprotected(verdict, "no-current-replica", "it is off: only %s has its latest writes", owner);
-    if (disk && *disk && !rf_ha_same(disk, "UpToDate") &&
-        !rf_ha_same(rf_json_string(input->local, "peer_disk"), "UpToDate"))
+    if (disk && *disk && !rf_same(disk, "UpToDate") && !rf_same(rf_json_string(input->local, "peer_disk"), "UpToDate"))
         return unprotected(verdict, "no-current-replica",
                            "it is off: the replica on this node is %s, and the other is not available", disk);
     return unprotected(verdict, "not-running", "Pacemaker has not started it; see `crm_mon -1`");
@@ -74,10 +73,10 @@ static bool in_sync(const json_t *report, const char *standby, json_t *verdict)
         json_object_set_new(verdict, "synced_percent", json_integer(synced));
         return unprotected(verdict, "resync", "the replica on %s is resynchronizing (%d%%)", standby, (int)synced);
     }
-    if (!rf_ha_same(connection, "Connected"))
+    if (!rf_same(connection, "Connected"))
         return unprotected(verdict, "disconnected", "the replicas are not connected (DRBD: %s)",
                            *connection ? connection : "down");
-    if (!rf_ha_same(disk, "UpToDate") || !rf_ha_same(peer_disk, "UpToDate"))
+    if (!rf_same(disk, "UpToDate") || !rf_same(peer_disk, "UpToDate"))
         return unprotected(verdict, "degraded", "a replica is not current (DRBD: %s/%s)", disk, peer_disk);
     return true;
 }
@@ -94,9 +93,8 @@ static bool has_disks(const struct rf_protection_input *input, const char *stand
     if (!json_object_get(report, "pool"))
         return unprotected(verdict, "unknown", "%s did not report on its pool: %s", standby,
                            rf_json_string(report, "error") ?: "no answer");
-    return json_is_true(json_object_get(report, "pool")) ||
-           unprotected(verdict, "pool-unreachable", "%s cannot take its disks: %s", standby,
-                       rf_json_string(report, "pool_error") ?: "");
+    return rf_json_true(report, "pool") || unprotected(verdict, "pool-unreachable", "%s cannot take its disks: %s",
+                                                       standby, rf_json_string(report, "pool_error") ?: "");
 }
 
 static bool standby_ready(const struct rf_protection_input *input, const char *standby, json_t *verdict)
@@ -105,14 +103,14 @@ static bool standby_ready(const struct rf_protection_input *input, const char *s
     rf_autofree char *owner = rf_pacemaker_fence_owner(input->pacemaker, volume);
     if (!has_disks(input, standby, verdict))
         return false;
-    if (!json_is_true(json_object_get(input->standby, "fencer")))
+    if (!rf_json_true(input->standby, "fencer"))
         return unprotected(verdict, "no-fencing", "the fencer on %s has no watchdog device yet", standby);
     if (input->replica->pool ? rf_pacemaker_failed_on(input->pacemaker, volume, standby)
                              : owner || !rf_pacemaker_eligible(input->pacemaker, volume, standby))
         return unprotected(verdict, "standby-not-ready", "Pacemaker would not start it on %s yet", standby);
-    if (!json_is_true(json_object_get(input->standby, "records")))
+    if (!rf_json_true(input->standby, "records"))
         return unprotected(verdict, "standby-not-ready", "%s does not have its definition yet", standby);
-    if (json_is_false(json_object_get(input->standby, "libvirt")))
+    if (rf_json_false(input->standby, "libvirt"))
         return unprotected(verdict, "standby-not-ready", "libvirt does not answer on %s", standby);
     const char *obstacle = input->obstacle ?: rf_json_string(input->active, "obstacle");
     if (obstacle)
@@ -176,11 +174,10 @@ static json_t *ask_and_judge(const rf_cluster *cluster, rf_runner *runner, struc
     const char *self = cluster->self->id, *standby = input.candidate ?: rf_replica_peer(replica, active);
     rf_autojson json_t *local =
         rf_replica_peer(replica, self) ? report_of(cluster, runner, pacemaker, replica, self) : NULL;
-    rf_autojson json_t *of_standby = local && rf_ha_same(standby, self)
-                                         ? json_incref(local)
-                                         : report_of(cluster, runner, pacemaker, replica, standby);
+    rf_autojson json_t *of_standby =
+        local && rf_same(standby, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, standby);
     rf_autojson json_t *of_active =
-        local && rf_ha_same(active, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, active);
+        local && rf_same(active, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, active);
     input.local = local;
     input.standby = of_standby;
     input.active = of_active;
@@ -203,9 +200,8 @@ uint64_t rf_protection_memory(const rf_node_model *model, const struct rf_pacema
     for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &other);) {
         const struct rf_node_guest *guest = rf_node_guest_named(model, other.guest);
         rf_autofree char *host = active_node(pacemaker, &other);
-        if (guest && rf_ha_same(host, active) &&
-            (other.pool || replica->pool ||
-             rf_ha_same(rf_replica_peer(&other, host), rf_replica_peer(replica, active))))
+        if (guest && rf_same(host, active) &&
+            (other.pool || replica->pool || rf_same(rf_replica_peer(&other, host), rf_replica_peer(replica, active))))
             sum += guest->memory + RF_GUEST_OVERHEAD;
     }
     return sum;
@@ -236,11 +232,11 @@ static json_t *verdict_of(const rf_node_model *model, rf_runner *runner, const s
     json_t *verdict = NULL;
     for (size_t i = 0; replica->pool && active && i < model->cluster->members_count; i++) {
         const char *node = model->cluster->members[i].id;
-        if (rf_ha_same(node, active) || !rf_pacemaker_online(pacemaker, node))
+        if (rf_same(node, active) || !rf_pacemaker_online(pacemaker, node))
             continue;
         json_decref(verdict);
         verdict = verdict_with(model, runner, pacemaker, replica, node);
-        if (json_is_true(json_object_get(verdict, "protected")))
+        if (rf_json_true(verdict, "protected"))
             break;
     }
     return verdict ?: verdict_with(model, runner, pacemaker, replica, NULL);
@@ -249,7 +245,7 @@ static json_t *verdict_of(const rf_node_model *model, rf_runner *runner, const s
 static size_t load_of(const rf_cluster *cluster, const char *node)
 {
     struct rf_replica replica;
-    size_t load = json_is_true(json_object_get(rf_cluster_setting(cluster, "drained"), node)) ? RF_DRBD_MINORS : 0;
+    size_t load = rf_json_true(rf_cluster_setting(cluster, "drained"), node) ? RF_DRBD_MINORS : 0;
     for (size_t cursor = 0; rf_replica_next(cluster, &cursor, &replica);)
         load += rf_replica_peer(&replica, node) != NULL;
     return load;
@@ -276,7 +272,7 @@ const char *rf_protection_choose(const rf_cluster *cluster, const struct rf_pace
         return NULL;
     for (size_t i = 0; i < cluster->members_count; i++) {
         const char *node = cluster->members[i].id;
-        if (!rf_ha_same(node, host) && rf_pacemaker_online(pacemaker, node) &&
+        if (!rf_same(node, host) && rf_pacemaker_online(pacemaker, node) &&
             (!best || load_of(cluster, node) < load_of(cluster, best)))
             best = node;
     }
@@ -337,7 +333,7 @@ static int check_guests(const rf_node_model *model, rf_runner *runner, const str
         if (replica.stopped && !replica.adding)
             continue;
         rf_autojson json_t *verdict = verdict_of(model, runner, pacemaker, &replica);
-        if (!json_is_true(json_object_get(verdict, "protected")))
+        if (!rf_json_true(verdict, "protected"))
             return rf_fail(err, RF_BAD_MACHINE, "HA guest %s is not protected: %s", replica.guest,
                            rf_json_string(verdict, "detail"));
     }
@@ -356,7 +352,7 @@ int rf_protection_may_leave(const rf_node_model *model, rf_runner *runner, const
         return rf_fail(err, RF_BAD_MACHINE, NOT_RUNNING);
     for (size_t i = 0; i < cluster->members_count; i++) {
         const struct rf_cluster_member *member = &cluster->members[i];
-        if (rf_ha_same(member->id, node) || rf_pacemaker_down(&pacemaker, member->id))
+        if (rf_same(member->id, node) || rf_pacemaker_down(&pacemaker, member->id))
             continue;
         rf_autojson json_t *report = rf_ha_report_of(cluster, runner, member, any.guest ? &any : NULL);
         if (rf_json_string(report, "error"))
@@ -375,7 +371,7 @@ void rf_protection_append(char **text, const json_t *guest)
 {
     const json_t *verdict = json_object_get(guest, "ha");
     const char *standby = rf_json_string(verdict, "standby"), *detail = rf_json_string(verdict, "detail");
-    if (json_is_true(json_object_get(verdict, "protected")) && standby)
+    if (rf_json_true(verdict, "protected") && standby)
         rf_append(text, "  high availability:       protected; %s can take over\n", standby);
     else if (detail)
         rf_append(text, "  high availability:       UNPROTECTED: %s\n", detail);

@@ -3,12 +3,12 @@
 
 #include "base/core/config_file.h"
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/context.h"
 #include "postinstall/libvirt/definition.h"
 
-#include <glob.h>
 #include <sys/stat.h>
 
 enum { LIBVIRT_SECONDS = 30, LAST_SECONDS = 25, RECORD_MAX = 16 << 20 };
@@ -27,11 +27,9 @@ static char *failure_path(const char *name)
 
 static void add_times(char **signature, const char *pattern)
 {
-    RF_CLEANUP(globfree) glob_t found = {0};
     struct stat file;
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++)
-        if (stat(found.gl_pathv[i], &file) == 0)
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);)
+        if (stat(found.path, &file) == 0)
             rf_append(signature, "%lld.%ld ", (long long)file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
 }
 

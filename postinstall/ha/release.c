@@ -45,9 +45,9 @@ static int check_unusable(rf_runner *runner, struct situation *now, rf_error **e
                        "%s may still be running on %s: this node needs quorum, and that one must be online or fenced",
                        name, now->peer);
     rf_autofree char *owner = rf_pacemaker_fence_owner(&pacemaker, volume);
-    if (rf_pacemaker_promoted(&pacemaker, volume, now->peer) || rf_ha_same(now->state.peer_disk, "UpToDate"))
+    if (rf_pacemaker_promoted(&pacemaker, volume, now->peer) || rf_same(now->state.peer_disk, "UpToDate"))
         return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, now->peer);
-    if (rf_ha_same(now->state.disk, "UpToDate") && !rf_ha_same(owner, now->peer))
+    if (rf_same(now->state.disk, "UpToDate") && !rf_same(owner, now->peer))
         return rf_fail(err, RF_FAILED, "Pacemaker is about to promote the replica of %s on this node; try again", name);
     return 0;
 }
@@ -58,7 +58,7 @@ static int check_pooled(rf_runner *runner, struct situation *now, rf_error **err
     const struct rf_replica *replica = &now->replica;
     rf_autopacemaker struct rf_pacemaker pacemaker = {0};
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
-    if (rf_ha_same(replica->host, now->self))
+    if (rf_same(replica->host, now->self))
         return check_usable(now, err);
     rf_autojson json_t *record = rf_owner_load(replica->pool, replica->guest, NULL);
     rf_pacemaker_read(runner, &pacemaker, NULL);
@@ -85,7 +85,7 @@ static int examine(struct rf_ha *ha, const char *name, struct situation *ret_now
     if (replica->state == RF_REPLICA_ENABLING && rf_ha_copied(ha->model->root, replica))
         return rf_fail(err, RF_FAILED, "%s is being made highly available; run 'richtfest apply --node' first", name);
     if (replica->state == RF_REPLICA_ENABLING) /* its image files are still its disks */
-        return rf_ha_same(replica->host, ret_now->self);
+        return rf_same(replica->host, ret_now->self);
     if (replica->pool)
         return check_pooled(ha->env->runner, ret_now, err) < 0 ? -1 : 1;
     if (!ret_now->peer)
@@ -111,7 +111,7 @@ static json_t *keepers(const struct situation *now, char **ret_kept)
     const char *const nodes[] = {now->self, now->peer}, *const disks[] = {now->state.disk, now->state.peer_disk};
     json_t *keep = json_object();
     for (size_t i = 0; i < RF_COUNT(nodes); i++) {
-        if (rf_ha_same(disks[i], "Inconsistent") && !now->replica.adding)
+        if (rf_same(disks[i], "Inconsistent") && !now->replica.adding)
             continue;
         json_object_set_new(keep, nodes[i], json_true());
         rf_append(ret_kept, "%sreplica %s on %s", *ret_kept ? ", " : "", now->replica.volume, nodes[i]);

@@ -52,7 +52,7 @@ static int prepare(const rf_cluster *cluster, rf_runner *runner, const struct rf
     if (changed && rf_config_file_set("", path, config, 0644, err) < 0)
         return -1;
     const bool outdated =
-        state.volumes && (changed || state.volumes < replica->disks || rf_ha_same(state.connection, "StandAlone"));
+        state.volumes && (changed || state.volumes < replica->disks || rf_same(state.connection, "StandAlone"));
     if (mode == MODE_KEEP && (!outdated || replica->state == RF_REPLICA_ENABLING))
         return 0;
     return rf_drbdadm(runner, "adjust", NULL, replica->volume, err);
@@ -101,7 +101,7 @@ static int leave_pacemaker(rf_runner *runner, const char *volume, rf_error **err
 /* A restore or deletion on the other node has taken the guest, whose definition here points to the retired volume. */
 static int forget_guest(const struct rf_ha *ha, const char *name, rf_error **err)
 {
-    if (!name || rf_ha_same(rf_cluster_placement(ha->cluster, name), ha->cluster->self->id) ||
+    if (!name || rf_same(rf_cluster_placement(ha->cluster, name), ha->cluster->self->id) ||
         json_object_get(rf_cluster_guest(ha->cluster, name), "move") || rf_domain_process(name))
         return 0;
     return rf_definition_forget(ha->model->libvirt, name, err);
@@ -170,7 +170,7 @@ int rf_replicas_bring_up(const struct rf_ha *ha, const struct rf_replica *replic
 static enum mode requested_mode(const json_t *args)
 {
     for (enum mode mode = MODE_FRESH; mode < RF_COUNT(mode_keys); mode++)
-        if (json_is_true(json_object_get(args, mode_keys[mode])))
+        if (rf_json_true(args, mode_keys[mode]))
             return mode;
     return MODE_KEEP;
 }
@@ -186,7 +186,7 @@ static bool read_request(const struct rf_rpc_request *request, enum mode mode, s
     for (size_t i = 0; i < ret_replica->disks; i++)
         if ((json_int_t)ret_replica->sizes[i] <= 0)
             return false;
-    return rf_ha_same(ret_replica->volume, rf_json_string(request->args, "volume")) &&
+    return rf_same(ret_replica->volume, rf_json_string(request->args, "volume")) &&
            rf_replica_peer(ret_replica, request->cluster->self->id) &&
            (mode == MODE_RESERVE || ret_replica->disks == recorded) &&
            (mode != MODE_FRESH || ret_replica->state == RF_REPLICA_ENABLING);

@@ -110,5 +110,5 @@ json_t *rf_ha_report_of(const rf_cluster *cluster, rf_runner *runner, const stru
 bool rf_ha_report_spare_vote(const json_t *report)
 {
     return rf_json_integer(report, "votes", 0) > rf_json_integer(report, "quorum", 0) &&
-           !json_is_false(json_object_get(report, "witness"));
+           !rf_json_false(report, "witness");
 }

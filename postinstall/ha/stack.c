@@ -169,9 +169,9 @@ static int reload(const struct rf_ha *ha, const char *corosync, const char *at_s
     rf_autofree char *loaded = NULL;
     if (rf_read_file(LOADED, RF_PROFILE_MAX, &loaded, NULL, err) < 0)
         return -1;
-    if (rf_ha_same(loaded, corosync))
+    if (rf_same(loaded, corosync))
         return 0;
-    if (rf_ha_same(loaded, at_start))
+    if (rf_same(loaded, at_start))
         return load(runner, corosync, err);
     rf_autofree char *between = rf_corosync_config_between(loaded, corosync);
     if (rf_corosync_votes(ha->cluster) < RF_HA_VOTES || !rf_corosync_may_reload(ha->cluster, runner) ||
@@ -191,7 +191,7 @@ static bool pacemaker_idle(rf_runner *runner)
 {
     rf_autofree char *state = NULL;
     rf_run_output(runner, RF_ARGV("systemctl", "show", "-P", "ActiveState", RF_PACEMAKER_UNIT), &state, NULL);
-    return rf_ha_same(state, "inactive\n") || rf_ha_same(state, "failed\n");
+    return rf_same(state, "inactive\n") || rf_same(state, "failed\n");
 }
 
 int rf_stack_start(const struct rf_ha *ha, rf_error **err)

@@ -73,7 +73,7 @@ static int stop_retired(struct rf_ha *ha, rf_error **err)
 {
     struct rf_replica replica;
     for (size_t cursor = 0; rf_replica_next(ha->cluster, &cursor, &replica);)
-        if (rf_ha_same(replica.host, ha->cluster->self->id) && !replica.left &&
+        if (rf_same(replica.host, ha->cluster->self->id) && !replica.left &&
             !rf_node_guest_named(ha->model, replica.guest) &&
             (rf_ha_change(ha, &replica, json_pack("{s:b}", "stopped", true), err) < 0 ||
              rf_ha_converge(ha->model, ha->env, err) < 0))
@@ -155,7 +155,7 @@ static const char *ready(const struct rf_ha *ha, const struct rf_node_guest *gue
 static bool ours(const struct rf_ha *ha, const struct rf_node_guest *guest)
 {
     const char *name = guest->asked->name;
-    return rf_ha_same(rf_cluster_placement(ha->cluster, name), ha->cluster->self->id) &&
+    return rf_same(rf_cluster_placement(ha->cluster, name), ha->cluster->self->id) &&
            !json_object_get(rf_cluster_guest(ha->cluster, name), "move");
 }
 
@@ -355,7 +355,7 @@ int rf_ha_sync_hook(const rf_node_model *model, struct rf_step_env *env, rf_erro
         return 0;
     if (rf_run_output(env->runner, RF_ARGV("systemctl", "show", "-P", "ActiveState", APPLY_UNIT), &state, err) < 0)
         return -1;
-    if (!rf_ha_same(state, "inactive\n"))
+    if (!rf_same(state, "inactive\n"))
         return 0;
     return rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", APPLY_UNIT), err);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/ha/timing.h"
 
+#include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/report.h"
 
@@ -18,7 +19,7 @@ static bool all_run_short_timers(const struct rf_ha *ha, const struct rf_pacemak
         rf_autojson json_t *report = rf_pacemaker_online(pacemaker, member->id)
                                          ? rf_ha_report_of(ha->cluster, ha->env->runner, member, NULL)
                                          : NULL;
-        if (!rf_ha_same(rf_json_string(report, "timing"), lan->name))
+        if (!rf_same(rf_json_string(report, "timing"), lan->name))
             return false;
     }
     return true;

@@ -82,7 +82,7 @@ static void read_rows(struct part *part, const json_t *rows, dev_t pool)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *path = rf_json_string(row, "lv_dm_path");
-        const bool ours = rf_ha_same(rf_json_string(row, "lv_name"), name);
+        const bool ours = rf_same(rf_json_string(row, "lv_name"), name);
         struct stat device;
         if (ours) {
             part->logical = true;

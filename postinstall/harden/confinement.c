@@ -2,6 +2,7 @@
 #include "postinstall/harden/confinement.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 
 #include <ctype.h>
@@ -18,7 +19,7 @@ static char *guest_of(const char *process)
     if (rf_read_file(path, COMMAND_LINE_MAX, &words, &size, NULL) < 0 || !strstr(words, "qemu-system-"))
         return NULL;
     for (const char *word = words; word < words + size; word += strlen(word) + 1)
-        if (strncmp(word, prefix, strlen(prefix)) == 0)
+        if (rf_starts_with(word, prefix))
             return rf_format("%.*s", (int)strcspn(word + strlen(prefix), ","), word + strlen(prefix));
     return NULL;
 }
@@ -26,14 +27,12 @@ static char *guest_of(const char *process)
 json_t *rf_confinement(const char *proc)
 {
     json_t *guests = json_object();
-    rf_autodir DIR *processes = opendir(proc);
-    for (struct dirent *entry; processes && (entry = readdir(processes));) {
-        rf_autofree char *process = rf_format("%s/%s", proc, entry->d_name);
-        rf_autofree char *guest = isdigit((unsigned char)entry->d_name[0]) ? guest_of(process) : NULL;
+    for (rf_autolisting entry = rf_list_directory(proc); rf_listing_next(&entry);) {
+        rf_autofree char *guest = isdigit((unsigned char)entry.name[0]) ? guest_of(entry.path) : NULL;
         if (!guest)
             continue;
-        rf_autofree char *path = rf_format("%s/attr/apparmor/current", process), *label = rf_read_line(path);
-        const bool own = label && strncmp(label, "libvirt-", strlen("libvirt-")) == 0;
+        rf_autofree char *path = rf_format("%s/attr/apparmor/current", entry.path), *label = rf_read_line(path);
+        const bool own = label && rf_starts_with(label, "libvirt-");
         json_object_set_new(guests, guest, json_boolean(own && strstr(label, " (enforce)")));
     }
     return guests;

@@ -20,7 +20,7 @@ static char *variable_of(const char *proc, long pid, const char *name)
     if (rf_read_file(path, ENVIRONMENT_MAX, &text, &size, NULL) < 0)
         return NULL;
     for (const char *entry = text; entry < text + size; entry += strlen(entry) + 1)
-        if (strncmp(entry, name, strlen(name)) == 0)
+        if (rf_starts_with(entry, name))
             return rf_format("%.*s", (int)strcspn(entry + strlen(name), " %"), entry + strlen(name));
     return NULL;
 }
@@ -58,7 +58,7 @@ static char *cockpit_client(rf_runner *runner)
     if (!service || !host || strcmp(service, "cockpit") != 0)
         return NULL;
     host[strcspn(host, "%")] = '\0';
-    const char *address = strncmp(host, mapped, strlen(mapped)) == 0 ? host + strlen(mapped) : host;
+    const char *address = rf_starts_with(host, mapped) ? host + strlen(mapped) : host;
     return rf_ip_family(address) ? rf_strdup(address) : NULL;
 }
 

@@ -51,8 +51,7 @@ static int lock_file(const char *path, struct rf_lock *lock, rf_error **err)
 
 static int save(const char *path, const json_t *clients, rf_error **err)
 {
-    rf_autofree char *text = rf_json_text(clients);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, clients, err);
 }
 
 long rf_login_attempt(const char *path, const char *client, time_t now, rf_error **err)

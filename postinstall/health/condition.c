@@ -65,7 +65,7 @@ static void add_space(json_t *condition, const struct rf_node_guest *guest, json
 static void add_updates(json_t *condition, const struct rf_node_guest *guest, const json_t *report)
 {
     const char *name = guest->asked->name;
-    const bool reboot = json_is_true(json_object_get(report, "reboot_required"));
+    const bool reboot = rf_json_true(report, "reboot_required");
     rf_autofree char *problem = text_of(report, "updates_problem");
     if (!report)
         return;

@@ -90,7 +90,7 @@ static bool report_due(const json_t *record, time_t now)
     const json_int_t age = now - rf_json_integer(record, "asked", 0);
     return age < 0 || age >= REPORT_INTERVAL || rf_json_string(report, "updates_problem") ||
            rf_json_string(report, "restore_warning") || rf_json_string(report, "mail_problem") ||
-           rf_json_string(report, "warning") || json_is_true(json_object_get(report, "reboot_required"));
+           rf_json_string(report, "warning") || rf_json_true(report, "reboot_required");
 }
 
 static void ask_report(const struct rf_node_guest *guest, rf_agent *agent, json_t *record, time_t now)
@@ -131,10 +131,10 @@ void rf_condition_check(const struct rf_node_guest *guest, rf_agent *agent, bool
     json_object_set_new(record, "filesystems", filesystems_of(infos));
     if (!rf_guest_foreign(guest) && (thorough || report_due(record, now)))
         ask_report(guest, agent, record, now);
-    rf_autofree char *directory = rf_node_path(guest->node, DIRECTORY), *text = rf_json_text(record);
+    rf_autofree char *directory = rf_node_path(guest->node, DIRECTORY);
     rf_autofree char *path = record_path(guest->node, guest->asked->name);
     if (rf_condition_is_current(guest, record) && rf_make_dirs(directory, 0700, NULL) == 0)
-        rf_write_file(path, text, strlen(text), 0600, NULL); /* on failure, the next check tries again */
+        rf_json_save(path, record, NULL); /* on failure, the next check tries again */
 }
 
 static void *check_one(void *data)

@@ -40,7 +40,7 @@ static void tell_notes(struct rf_step_env *env, const char *out)
 {
     for (size_t length; *out; out += length + (out[length] == '\n')) {
         length = strcspn(out, "\n");
-        if (strncmp(out, NOTE, strlen(NOTE)) != 0)
+        if (!rf_starts_with(out, NOTE))
             continue;
         rf_autofree char *line = rf_format("%.*s", (int)length, out), *text = rf_probe_last_line(line + strlen(NOTE));
         rf_step_note(env, "%s", text);
@@ -69,7 +69,7 @@ static int once(struct rf_step_env *env, rf_agent *agent, const json_t *argv, co
 static void show_progress(struct rf_step_env *env, const char *words)
 {
     const char *comma = strrchr(words, ',');
-    const bool has_status = comma && strncmp(comma, ", status ", strlen(", status ")) == 0;
+    const bool has_status = comma && rf_starts_with(comma, ", status ");
     rf_autofree char *line = rf_format("%.*s", (int)(has_status ? (size_t)(comma - words) : strlen(words)), words);
     if (strcmp(line, "done") != 0 && strcmp(line, "status 0") != 0)
         rf_guest_progress(env, line);

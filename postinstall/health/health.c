@@ -86,7 +86,7 @@ json_t *rf_health_ask(const struct rf_node_guest *guest, rf_agent *agent, unsign
 bool rf_health_all_ok(const json_t *results, size_t probes)
 {
     for (size_t i = 0; i < json_array_size(results); i++)
-        if (strcmp(rf_json_string(json_array_get(results, i), "state"), rf_health_name(RF_HEALTH_OK)) != 0)
+        if (!rf_json_is(json_array_get(results, i), "state", rf_health_name(RF_HEALTH_OK)))
             return false;
     return probes > 0 && json_array_size(results) == probes; /* one that is missing says nothing */
 }
@@ -105,10 +105,9 @@ static int record(const struct rf_node_guest *guest, json_t *results, rf_error *
     struct tm utc;
     strftime(now, sizeof(now), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &utc));
     rf_autojson json_t *health = json_pack("{s:s,s:O}", "since", now, "probes", results);
-    rf_autofree char *text = rf_json_text(health);
     if (rf_make_dirs(directory, 0700, err) < 0)
         return -1;
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, health, err);
 }
 
 char *rf_console_tail(const struct rf_node_guest *guest)

@@ -58,7 +58,7 @@ char *rf_login_first_wrong(const struct rf_node_guest *guest, const json_t *prob
     for (size_t i = 0; i < json_array_size(probes); i++) {
         const json_t *probe = json_array_get(probes, i);
         const char *name = rf_json_string(probe, "probe");
-        if (logs_in(guest, name) == logins && strcmp(rf_json_string(probe, "state"), rf_health_name(RF_HEALTH_OK)) != 0)
+        if (logs_in(guest, name) == logins && !rf_json_is(probe, "state", rf_health_name(RF_HEALTH_OK)))
             return rf_format("%s: %s", name, rf_json_string(probe, "words"));
     }
     return NULL;
@@ -78,8 +78,7 @@ static void note(const struct rf_node_guest *guest, json_int_t misses, const cha
     rf_autofree char *path = rf_guest_state_path(guest, RF_LOGINS_FILE);
     rf_autojson json_t *record =
         json_pack("{s:I,s:I,s:s*}", "at", (json_int_t)time(NULL), "misses", misses, "words", words);
-    rf_autofree char *text = rf_json_text(record);
-    rf_write_file(path, text, strlen(text), 0600, NULL);
+    rf_json_save(path, record, NULL);
 }
 
 char *rf_login_wrong(const struct rf_node_guest *guest, const json_t *probes, bool others_well)

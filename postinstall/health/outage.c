@@ -58,7 +58,7 @@ void rf_outage_told(const rf_node_model *model, const json_t *news)
         const json_t *one = json_array_get(news, i);
         const struct rf_node_guest *guest = rf_node_guest_named(model, rf_json_string(one, "guest"));
         rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
-        if (json_is_true(json_object_get(one, "over")))
+        if (rf_json_true(one, "over"))
             unlink(path);
         else
             write_count(guest, RF_OUTAGE_LOOKS + 1);
@@ -168,8 +168,7 @@ json_t *rf_outage_judge(const rf_node_model *model, const json_t *looks, bool al
         const json_t *look = json_array_get(looks, i);
         if (!json_is_object(look))
             continue;
-        const bool well = json_is_true(json_object_get(look, "well")),
-                   died = json_is_true(json_object_get(look, "died"));
+        const bool well = rf_json_true(look, "well"), died = rf_json_true(look, "died");
         const enum rf_outage outage = rf_outage_note(guest, well, died); /* first: who runs again leaves no trace */
         rf_autofree char *then = died ? start_again(guest, alone) : rf_strdup("");
         if (outage == RF_OUTAGE_NO_NEWS)

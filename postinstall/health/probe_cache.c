@@ -24,20 +24,15 @@ static char *path_of(const struct rf_node_guest *guest, size_t index)
     return rf_format("%s/%zu.json", directory, index);
 }
 
-static bool has(const json_t *result, const char *key, const char *value)
-{
-    return strcmp(rf_json_string(result, key) ?: "", value) == 0;
-}
-
 void rf_probe_cache_store(const struct rf_node_guest *guest, const json_t *result, time_t now)
 {
     rf_autojson json_t *copy = json_deep_copy(result);
     json_object_set_new(copy, "checked", json_integer(now));
-    rf_autofree char *directory = directory_of(guest), *text = rf_json_text(copy);
+    rf_autofree char *directory = directory_of(guest);
     for (size_t i = 0; i < guest->recipe->probes_count; i++) {
         rf_autofree char *path = path_of(guest, i);
-        if (has(result, "probe", guest->recipe->probes[i].name) && rf_make_dirs(directory, 0700, NULL) == 0)
-            rf_write_file(path, text, strlen(text), 0600, NULL);
+        if (rf_json_is(result, "probe", guest->recipe->probes[i].name) && rf_make_dirs(directory, 0700, NULL) == 0)
+            rf_json_save(path, copy, NULL);
     }
 }
 
@@ -46,7 +41,7 @@ static json_t *load_result(const struct rf_node_guest *guest, size_t index, time
     const struct rf_recipe_probe *probe = &guest->recipe->probes[index];
     rf_autofree char *path = path_of(guest, index);
     rf_autojson json_t *result = rf_json_load(path, RESULT_MAX, NULL);
-    if (!has(result, "probe", probe->name))
+    if (!rf_json_is(result, "probe", probe->name))
         return json_pack("{s:s,s:s,s:s,s:b}", "probe", probe->name, "state", "unknown", "words", "not checked yet",
                          "stale", 1);
     const json_int_t age = now - rf_json_integer(result, "checked", 0);
@@ -64,9 +59,9 @@ json_t *rf_probe_cache_load(const struct rf_node_guest *guest, time_t now)
     for (size_t i = 0; i < guest->recipe->probes_count; i++) {
         const struct rf_recipe_probe *probe = &guest->recipe->probes[i];
         json_t *result = load_result(guest, i, now), *checked = json_object_get(result, "checked");
-        failed |= !has(result, "state", rf_health_name(RF_HEALTH_OK)) && !has(result, "state", "unknown");
+        failed |= !rf_json_is(result, "state", rf_health_name(RF_HEALTH_OK)) && !rf_json_is(result, "state", "unknown");
         if (all_count || rf_status_selects(probe, RF_ASK_LOGINS))
-            stale |= json_is_true(json_object_get(result, "stale"));
+            stale |= rf_json_true(result, "stale");
         if (checked && (all_count || rf_status_selects(probe, RF_ASK_BY_NODE)) &&
             (!oldest || json_integer_value(checked) < json_integer_value(oldest)))
             oldest = checked;

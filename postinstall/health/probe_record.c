@@ -31,7 +31,7 @@ static bool same(const json_t *left, const json_t *right, const char *key)
 /* One probe's new result with what was known of it; true where that is news. */
 static bool complete(json_t *result, const json_t *before, const char *now)
 {
-    bool fine = strcmp(rf_json_string(result, "state"), "ok") == 0, same_state = same(before, result, "state");
+    bool fine = rf_json_is(result, "state", "ok"), same_state = same(before, result, "state");
     json_t *error = json_object_get(before, "error");
     bool new_error = !fine && !json_object_get(result, "booting") && !same(error, result, "words");
     json_object_set_new(result, "since", json_string(same_state ? rf_json_string(before, "since") : now));
@@ -67,9 +67,8 @@ void rf_probe_record(const struct rf_node_guest *guest, json_t *results)
         json_object_set_new(after, name, kept(result));
         rf_probe_cache_store(guest, result, time(NULL));
     }
-    rf_autofree char *text = rf_json_text(after);
     if (news && rf_make_dirs(state, 0700, NULL) == 0)
-        rf_write_file(path, text, strlen(text), 0600, NULL);
+        rf_json_save(path, after, NULL);
 }
 
 void rf_login_forget(const struct rf_node_guest *guest)

@@ -60,7 +60,7 @@ bool rf_status_asks(const struct rf_node_guest *guest, enum rf_ask which)
 /* A probe that is still waiting during a boot has found no fault. */
 static void mark_booting(json_t *result)
 {
-    if (!result || strcmp(rf_json_string(result, "state"), rf_health_name(RF_HEALTH_WAITING)) != 0)
+    if (!result || !rf_json_is(result, "state", rf_health_name(RF_HEALTH_WAITING)))
         return;
     json_object_set_new(result, "words", json_string(RF_BOOTING_WORDS));
     json_object_set_new(result, "booting", json_true());
@@ -88,7 +88,7 @@ json_t *rf_status_ask(const struct rf_node_guest *guest, rf_agent *agent, enum r
 static bool recorded_well(const struct rf_node_guest *guest)
 {
     rf_autojson json_t *recorded = rf_probe_cache_load(guest, time(NULL));
-    return json_is_false(json_object_get(recorded, "failed"));
+    return rf_json_false(recorded, "failed");
 }
 
 bool rf_status_well(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, enum rf_well which)

@@ -4,6 +4,7 @@
 
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/host/login_hook.h"
@@ -238,7 +239,7 @@ const struct rf_step_ops rf_step_admin = {"admin", admin_probe, admin_apply, NUL
 bool rf_admin_keys_ours(const char *path)
 {
     rf_autofree char *text = NULL;
-    return rf_read_file(path, TEXT_MAX, &text, NULL, NULL) == 0 && strncmp(text, KEYS_MARK, strlen(KEYS_MARK)) == 0;
+    return rf_read_file(path, TEXT_MAX, &text, NULL, NULL) == 0 && rf_starts_with(text, KEYS_MARK);
 }
 
 static bool is_admin(const rf_node_model *model, const char *name)
@@ -279,11 +280,10 @@ json_t *rf_admins_former(const rf_node_model *model)
 {
     rf_autofree char *directory = rf_node_path(model, RF_STATE_HANDOVER "/admins");
     rf_autojson json_t *names = rf_admins_locked(model);
-    rf_autodir DIR *entries = opendir(directory);
     json_t *former = json_object();
-    for (const struct dirent *entry; entries && (entry = readdir(entries));)
-        if (fnmatch("*.age", entry->d_name, FNM_PERIOD) == 0)
-            json_object_setn(names, entry->d_name, strlen(entry->d_name) - strlen(".age"), json_true());
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);)
+        if (fnmatch("*.age", entry.name, FNM_PERIOD) == 0)
+            json_object_setn(names, entry.name, strlen(entry.name) - strlen(".age"), json_true());
     for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at)) {
         const char *name = json_object_iter_key(at);
         rf_autofree char *mark = revoked_path(model, name), *home = rf_node_path(model, "/home/%s", name);

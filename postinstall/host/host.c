@@ -32,7 +32,7 @@ static char *own_names(const rf_profile *profile)
 static const char *own_line(const char *text)
 {
     for (const char *line = text; line; line = strchr(line, '\n') ? strchr(line, '\n') + 1 : NULL)
-        if (strncmp(line, OWN_ADDRESS, strlen(OWN_ADDRESS)) == 0 && strchr(" \t\n", line[strlen(OWN_ADDRESS)]))
+        if (rf_starts_with(line, OWN_ADDRESS) && strchr(" \t\n", line[strlen(OWN_ADDRESS)]))
             return line;
     return NULL;
 }

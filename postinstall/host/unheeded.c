@@ -12,7 +12,7 @@
 static void add_bridge(const rf_node_model *model, const json_t *facts, char **text)
 {
     const json_t *uplink = json_object_get(facts, "uplink");
-    if (json_is_true(json_object_get(uplink, "bridge")) && !rf_bridge_uplink(model->profile))
+    if (rf_json_true(uplink, "bridge") && !rf_bridge_uplink(model->profile))
         rf_append(text,
                   "%snetwork.bridges: the bridge over the uplink is not removed, because a mistake would disconnect "
                   "the node; add it to the profile again, or remove it manually (" RF_DOCS "/how-to/bridge-guests.md)",

@@ -126,9 +126,8 @@ static int locate_chunks(const struct package *package, const json_t *entry, jso
 static int add_entry(const struct package *package, const json_t *entry, struct rf_disk_source *disk, rf_error **err)
 {
     const char *name = rf_json_string(entry, "file");
-    *disk = (struct rf_disk_source){.gzip = json_is_true(json_object_get(entry, "gzip")),
-                                    .format = name ? "packed" : "blank",
-                                    .size = number(entry, "capacity")};
+    *disk = (struct rf_disk_source){
+        .gzip = rf_json_true(entry, "gzip"), .format = name ? "packed" : "blank", .size = number(entry, "capacity")};
     if (!name) {
         disk->name = rf_strdup("no file");
         return 0;

@@ -103,7 +103,7 @@ static void take_extent(struct map *map)
         start ? json_loadb(start, map->used - (size_t)(start - map->line), JSON_DISABLE_EOF_CHECK, NULL) : NULL;
     const json_int_t offset = rf_json_integer(extent, "offset", -1);
     const uint64_t end = (uint64_t)offset + (uint64_t)rf_json_integer(extent, "length", 0);
-    if (offset >= 0 && json_is_true(json_object_get(extent, "data")) && end > map->end)
+    if (offset >= 0 && rf_json_true(extent, "data") && end > map->end)
         map->end = end;
     map->used = 0;
 }

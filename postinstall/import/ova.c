@@ -78,11 +78,11 @@ static int read_pax(struct reader *reader, char *records, size_t size, rf_error 
         if (length == 0 || length > size - at || records[at + length - 1] != '\n')
             return damaged(err);
         records[at + length - 1] = '\0';
-        if (strncmp(key, " path=", strlen(" path=")) == 0)
+        if (rf_starts_with(key, " path="))
             replace(&reader->name, key + strlen(" path="));
-        if (strncmp(key, " size=", strlen(" size=")) == 0)
+        if (rf_starts_with(key, " size="))
             replace(&reader->size, key + strlen(" size="));
-        if (strncmp(key, " GNU.sparse.", strlen(" GNU.sparse.")) == 0)
+        if (rf_starts_with(key, " GNU.sparse."))
             return rf_fail(err, RF_FAILED, "the archive has a sparse member; unpack it with tar and import the OVF");
     }
     return 0;
@@ -106,8 +106,7 @@ bool rf_ova_relative_name(const char *name)
     for (const char *c = name; *c; c++)
         if ((unsigned char)*c < ' ' || *c == '\x7f')
             return false;
-    return !strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../") &&
-           strncmp(name, "file:", strlen("file:")) != 0;
+    return !strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../") && !rf_starts_with(name, "file:");
 }
 
 static int add_member(struct reader *reader, const struct header *header, uint64_t size, json_t *members,

@@ -98,7 +98,7 @@ static bool is_windows(const xmlNode *system)
 {
     const xmlNode *section = rf_xml_child(system, "OperatingSystemSection");
     rf_autofree char *type = rf_xml_attribute(section, "osType"), *text = child_text(system, "OperatingSystemSection");
-    return (type && strncmp(type, "win", strlen("win")) == 0) || (text && strcasestr(text, "windows"));
+    return (type && rf_starts_with(type, "win")) || (text && strcasestr(text, "windows"));
 }
 
 struct reader {

@@ -15,7 +15,7 @@ static char *escape_ampersands(const char *text)
     for (; *text; text++) {
         bool bare = *text == '&';
         for (size_t i = 0; bare && i < RF_COUNT(entities); i++)
-            bare = strncmp(text + 1, entities[i], strlen(entities[i])) != 0;
+            bare = !rf_starts_with(text + 1, entities[i]);
         *end++ = *text;
         end = bare ? stpcpy(end, "amp;") : end;
     }

@@ -70,7 +70,7 @@ bool rf_pve_config_detect(const char *text, size_t size)
 static void take_line(struct rf_pve_config *config, char *line)
 {
     const size_t length = key_length(line);
-    if (strncmp(line, STREAM_MAP, strlen(STREAM_MAP)) == 0) {
+    if (rf_starts_with(line, STREAM_MAP)) {
         char *rest = line + strlen(STREAM_MAP), *drive = strsep(&rest, ":"), *stream = strsep(&rest, ":");
         json_object_set_new(config->streams, drive, json_string(stream));
     } else if (length) {
@@ -181,7 +181,7 @@ const char *rf_pve_drive_of(const struct rf_pve_config *config, const char *file
         rf_autofree char *archive = rf_format("drive-%s", key);
         if ((*named && strchr(volume, ':') && strcmp(named, stem) == 0) ||
             strncmp(stem, archive, strlen(archive) + 1) == 0 ||
-            (strncmp(stem, archive, strlen(archive)) == 0 && stem[strlen(archive)] == '-'))
+            (rf_starts_with(stem, archive) && stem[strlen(archive)] == '-'))
             return key;
     }
     return NULL;
@@ -210,7 +210,7 @@ static void take_drive(struct rf_pve_config *config, const char *drive, json_t *
     json_object_set(known, drive, json_true());
     if (!property_is(config, drive, "media", "cdrom") && volume && !is_cloud_init(volume)) {
         json_object_set(disks, drive, json_true());
-        if (strncmp(volume, "/dev/", strlen("/dev/")) == 0)
+        if (rf_starts_with(volume, "/dev/"))
             rf_pve_drop_property(config, drive, "file",
                                  "a physical disk of the host; import a copy of it, or leave it out");
         drop_properties(config, drive, (const char *const[]){"serial", "wwn", "vendor", "product", "model", NULL},
@@ -249,15 +249,15 @@ static const char *choose_drivers(struct rf_pve_config *config, bool windows)
         rf_pve_drop(
             config, "boot",
             "the VM has no disk; it boots from a host device, a CD or the network, so the size below is a placeholder");
-    if (windows && strncmp(boot, "ide", strlen("ide")) == 0)
+    if (windows && rf_starts_with(boot, "ide"))
         rf_pve_drop_property(config, boot, "bus",
                              "IDE becomes SATA, from which Windows may not boot; before the backup, add a small SATA "
                              "disk and boot once");
-    if (strncmp(boot, "virtio", strlen("virtio")) == 0)
+    if (rf_starts_with(boot, "virtio"))
         return "virtio";
-    if (strncmp(boot, "scsi", strlen("scsi")) != 0)
+    if (!rf_starts_with(boot, "scsi"))
         return "plain";
-    if (strncmp(value_of(config, "scsihw"), "virtio-scsi", strlen("virtio-scsi")) == 0)
+    if (rf_starts_with(value_of(config, "scsihw"), "virtio-scsi"))
         return "virtio-scsi";
     rf_pve_drop(config, "scsihw", "this SCSI controller; the disks become SATA disks, so the system needs that driver");
     return "plain";
@@ -345,7 +345,7 @@ static void drop_unknown(struct rf_pve_config *config, json_t *known)
     json_object_foreach(config->keys, key, value)
     {
         size_t i = 0;
-        while (strncmp(key, reasons[i].prefix, strlen(reasons[i].prefix)) != 0)
+        while (!rf_starts_with(key, reasons[i].prefix))
             i++;
         if (!json_object_get(known, key))
             rf_pve_drop(config, key, reasons[i].why);

@@ -19,7 +19,7 @@ static const char *const standard[] = {"channel", "rng", "serial"};
 
 static bool starts_with(const char *text, const char *prefix)
 {
-    return text && strncmp(text, prefix, strlen(prefix)) == 0;
+    return text && rf_starts_with(text, prefix);
 }
 
 static bool is(const xmlNode *device, const char *kind)

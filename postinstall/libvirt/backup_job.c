@@ -45,7 +45,7 @@ static void forget_checkpoints(virDomainPtr domain)
     virDomainCheckpointPtr *checkpoints = NULL;
     const int count = virDomainListAllCheckpoints(domain, &checkpoints, 0);
     for (int i = 0; i < count; i++) {
-        if (strncmp(virDomainCheckpointGetName(checkpoints[i]), RF_BITMAP_PREFIX, strlen(RF_BITMAP_PREFIX)) == 0)
+        if (rf_starts_with(virDomainCheckpointGetName(checkpoints[i]), RF_BITMAP_PREFIX))
             virDomainCheckpointDelete(checkpoints[i], VIR_DOMAIN_CHECKPOINT_DELETE_METADATA_ONLY);
         virDomainCheckpointFree(checkpoints[i]);
     }

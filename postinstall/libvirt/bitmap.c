@@ -11,7 +11,7 @@
 static void add(json_t *found, const json_t *bitmap, bool usable, const char *node)
 {
     const char *name = rf_json_string(bitmap, "name");
-    if (name && strncmp(name, RF_BITMAP_PREFIX, strlen(RF_BITMAP_PREFIX)) == 0)
+    if (name && rf_starts_with(name, RF_BITMAP_PREFIX))
         json_object_set_new(found, name, json_pack("{s:b,s:s*}", "usable", usable, "node", node));
 }
 
@@ -27,8 +27,7 @@ static json_t *find_live(virDomainPtr domain, const char *disk, rf_error **err)
             continue;
         for (size_t k = 0; k < json_array_size(bitmaps); k++) {
             const json_t *bitmap = json_array_get(bitmaps, k);
-            const bool usable = json_is_true(json_object_get(bitmap, "recording")) &&
-                                !json_is_true(json_object_get(bitmap, "inconsistent"));
+            const bool usable = rf_json_true(bitmap, "recording") && !rf_json_true(bitmap, "inconsistent");
             add(found, bitmap, usable, rf_json_string(node, "node-name"));
         }
     }
@@ -82,7 +81,7 @@ static int remove_one(rf_runner *runner, virDomainPtr domain, const char *disk, 
 
 static enum rf_bitmap_use use_of(const char *name)
 {
-    return strncmp(name, RF_BITMAP_COPY_PREFIX, strlen(RF_BITMAP_COPY_PREFIX)) == 0 ? RF_BITMAP_COPY : RF_BITMAP_BACKUP;
+    return rf_starts_with(name, RF_BITMAP_COPY_PREFIX) ? RF_BITMAP_COPY : RF_BITMAP_BACKUP;
 }
 
 int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, unsigned uses, const char *keep,

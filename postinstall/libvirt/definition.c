@@ -79,7 +79,7 @@ static int forget_snapshots(virDomainPtr domain, rf_error **err)
 
 static int redefine_snapshot(virDomainPtr domain, const json_t *entry, rf_error **err)
 {
-    const unsigned current = json_is_true(json_object_get(entry, "current")) ? VIR_DOMAIN_SNAPSHOT_CREATE_CURRENT : 0;
+    const unsigned current = rf_json_true(entry, "current") ? VIR_DOMAIN_SNAPSHOT_CREATE_CURRENT : 0;
     virDomainSnapshotPtr snapshot =
         virDomainSnapshotCreateXML(domain, rf_json_string(entry, "xml"), VIR_DOMAIN_SNAPSHOT_CREATE_REDEFINE | current);
     if (!snapshot)
@@ -172,9 +172,9 @@ int rf_definition_save_in(rf_libvirt *libvirt, const char *root, const char *nam
     const struct rf_firmware dropped = {own.nvram ? NULL : copy.nvram, own.tpm ? NULL : copy.tpm};
     if (!state || rf_make_dirs(directory, 0700, err) < 0 || rf_firmware_write(state, &copy, err) < 0)
         return -1;
-    rf_autofree char *path = rf_format("%s/" RECORD, directory), *text = rf_json_text(definition);
+    rf_autofree char *path = rf_format("%s/" RECORD, directory);
     rf_autojson json_t *recorded = rf_json_load(path, RECORD_MAX, NULL);
-    if (!json_equal(recorded, definition) && rf_write_file(path, text, strlen(text), 0600, err) < 0)
+    if (!json_equal(recorded, definition) && rf_json_save(path, definition, err) < 0)
         return -1;
     return rf_firmware_remove(&dropped, err);
 }

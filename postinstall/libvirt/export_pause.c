@@ -2,13 +2,13 @@
 #include "postinstall/libvirt/export_pause.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/clone.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/claim.h"
 
-#include <dirent.h>
 #include <signal.h>
 #include <string.h>
 
@@ -92,12 +92,11 @@ static void recover(const rf_node_model *model, const char *name)
 void rf_export_recover(const rf_node_model *model)
 {
     rf_autofree char *directory = rf_node_path(model, RF_CLAIMS_DIR);
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        const char *suffix = strchr(entry->d_name, '.');
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        const char *suffix = strchr(entry.name, '.');
         if (!suffix || strcmp(suffix, ".paused") != 0)
             continue;
-        rf_autofree char *name = rf_format("%.*s", (int)(suffix - entry->d_name), entry->d_name);
+        rf_autofree char *name = rf_format("%.*s", (int)(suffix - entry.name), entry.name);
         recover(model, name);
     }
 }

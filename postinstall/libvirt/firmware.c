@@ -4,13 +4,13 @@
 #include "base/core/base64.h"
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/xml.h"
 
 #include <endian.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <libvirt/libvirt-qemu.h>
 #include <string.h>
 
@@ -65,10 +65,8 @@ static json_t *list_tpm(const char *tpm)
 {
     json_t *names = json_array();
     rf_autofree char *pattern = rf_format("%s/*/*", tpm);
-    RF_CLEANUP(globfree) glob_t found = {0};
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++)
-        json_array_append_new(names, json_string(found.gl_pathv[i] + strlen(tpm) + 1));
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);)
+        json_array_append_new(names, json_string(found.path + strlen(tpm) + 1));
     return names;
 }
 

@@ -53,7 +53,7 @@ static int refuse_other_files(const rf_node_model *model, const char *name, json
         const char *used = rf_json_string(json_array_get(disks, i), "path");
         const int index = i ? rf_data_disk_index(boot, rf_json_string(json_array_get(disks, i), "target")) : 0;
         rf_autofree char *image = index < 0 ? NULL : rf_node_image_path(model, name, (size_t)index);
-        const bool replica = used && strncmp(used, "/dev/drbd", strlen("/dev/drbd")) == 0;
+        const bool replica = used && rf_starts_with(used, "/dev/drbd");
         if (image && rf_exists(image) && (!used || (!replica && rf_exists(used) && !rf_same_file(used, image))))
             return rf_fail(err, RF_FAILED, "%s writes to %s instead of its image %s; " REMEDY, name,
                            used ?: "other storage", image);

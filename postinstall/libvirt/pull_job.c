@@ -8,11 +8,6 @@
 
 #include <string.h>
 
-static bool has(const json_t *object, const char *key, const char *value)
-{
-    return strcmp(rf_json_string(object, key) ?: "", value) == 0;
-}
-
 static int command(virDomainPtr domain, const char *name, json_t *arguments, rf_error **err)
 {
     rf_autojson json_t *result = rf_qmp(domain, name, arguments, err);
@@ -24,7 +19,7 @@ static char *find_node(virDomainPtr domain, const char *disk, rf_error **err)
     rf_autojson json_t *nodes = rf_qmp(domain, "query-named-block-nodes", json_pack("{s:b}", "flat", true), err);
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
-        if (has(node, "drv", "qcow2") && strstr(rf_json_string(node, "file") ?: "", disk))
+        if (rf_json_is(node, "drv", "qcow2") && strstr(rf_json_string(node, "file") ?: "", disk))
             return rf_strdup(rf_json_string(node, "node-name"));
     }
     if (nodes)
@@ -62,7 +57,7 @@ static int follow(const struct rf_pull_job *job, virDomainPtr domain, const char
                   rf_error **err)
 {
     const char *id = rf_json_string(found, "device");
-    if (has(found, "status", "pending"))
+    if (rf_json_is(found, "status", "pending"))
         return start_second_pass(domain, node, id, job->disk, err);
     if ((uint64_t)rf_json_integer(found, "speed", 0) != job->speed) /* fails if the job has just ended */
         command(domain, "block-job-set-speed", json_pack("{s:s,s:I}", "device", id, "speed", (json_int_t)job->speed),
@@ -80,7 +75,7 @@ int rf_pull_job_drive(const struct rf_pull_job *job, uint64_t *offset, rf_error 
     rf_autofree char *id = rf_format("richtfest-%s", node);
     for (size_t i = 0; i < json_array_size(jobs); i++) {
         const json_t *found = json_array_get(jobs, i);
-        if (has(found, "device", id)) {
+        if (rf_json_is(found, "device", id)) {
             *offset = (uint64_t)rf_json_integer(found, "offset", 0);
             return follow(job, domain, node, found, err) < 0 ? -1 : 1;
         }

@@ -46,7 +46,7 @@ static bool set_source(xmlNode *disk, const struct rf_guest_disks *disks)
     const char *path = source ? new_source(disks, target, current) : NULL;
     if (!path || (current && strcmp(current, path) == 0))
         return false;
-    rf_disk_source_set(source, path, strncmp(path, "/dev/", strlen("/dev/")) == 0);
+    rf_disk_source_set(source, path, rf_starts_with(path, "/dev/"));
     return true;
 }
 
@@ -96,8 +96,7 @@ int rf_domain_set_disks(rf_libvirt *libvirt, const struct rf_replica *replica, b
         return -1;
     if (!rf_definition_set_disks(definition, replica, on_devices) && !interrupted)
         return 0;
-    rf_autofree char *text = rf_json_text(definition);
-    if (rf_write_file(journal, text, strlen(text), 0600, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
+    if (rf_json_save(journal, definition, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
         return -1;
     return rf_remove_file(journal, err);
 }

@@ -160,7 +160,7 @@ json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err)
 
 static bool is_automatic(const char *name)
 {
-    return strncmp(name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) == 0;
+    return rf_starts_with(name, RF_SNAPSHOT_PREFIX);
 }
 
 bool rf_snapshot_is_before(const char *name, const char *what)

@@ -10,11 +10,6 @@
 
 #include <string.h>
 
-static bool has(const json_t *object, const char *key, const char *value)
-{
-    return strcmp(rf_json_string(object, key) ?: "", value) == 0;
-}
-
 /* The image's snapshot table, which the caller owns. NULL if the image cannot be read. */
 static json_t *stored_in(const char *path)
 {
@@ -32,7 +27,7 @@ static size_t count_named(const json_t *table, const char *name)
 {
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(table); i++)
-        count += has(json_array_get(table, i), "name", name);
+        count += rf_json_is(json_array_get(table, i), "name", name);
     return count;
 }
 
@@ -66,7 +61,7 @@ static int refuse_ambiguous(const char *path, const char *name, bool exists, rf_
     rf_autojson json_t *table = stored_in(path);
     for (size_t i = 0; i < json_array_size(table); i++) {
         const json_t *other = json_array_get(table, i);
-        if (has(other, "id", name) && !has(other, "name", name))
+        if (rf_json_is(other, "id", name) && !rf_json_is(other, "name", name))
             return rf_fail(err, RF_FAILED, "QEMU takes '%s' for the ID of snapshot '%s' in %s; %s", name,
                            rf_json_string(other, "name"), path,
                            exists ? "delete that snapshot first, or choose another one" : "choose another name");
@@ -248,7 +243,7 @@ static int delete_live(virDomainPtr domain, const char *name, rf_error **err)
     for (size_t i = 0; i < json_array_size(devices); i++) {
         const json_t *medium = json_object_get(json_array_get(devices, i), "inserted");
         const json_t *table = json_object_get(json_object_get(medium, "image"), "snapshots");
-        if (json_is_true(json_object_get(medium, "ro")) || !count_named(table, name))
+        if (rf_json_true(medium, "ro") || !count_named(table, name))
             continue;
         json_t *arguments = json_pack("{s:s,s:s}", "device", rf_json_string(medium, "node-name"), "name", name);
         rf_autojson json_t *done = rf_qmp(domain, "blockdev-snapshot-delete-internal-sync", arguments, err);

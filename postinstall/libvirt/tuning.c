@@ -95,7 +95,7 @@ static virTypedParameter number(const char *name, unsigned long long value, int 
 /* The weight's word of such a text, or the limits' words: what changes together. The caller frees it. */
 static char *part(const char *text, bool weight)
 {
-    const size_t first = strncmp(text, "weight=", strlen("weight=")) == 0 ? strcspn(text, " ") : 0;
+    const size_t first = rf_starts_with(text, "weight=") ? strcspn(text, " ") : 0;
     return weight ? rf_format("%.*s", (int)first, text) : rf_strdup(text + first + strspn(text + first, " "));
 }
 

@@ -22,7 +22,7 @@ json_t *rf_cluster_bridges_patch(const rf_cluster *cluster, const rf_profile *pr
 
 int rf_cluster_require_bridge(const rf_cluster *cluster, const struct rf_guest *guest, const char *node, rf_error **err)
 {
-    if (!guest->bridge || json_is_true(json_object_get(recorded(cluster, node), guest->bridge)))
+    if (!guest->bridge || rf_json_true(recorded(cluster, node), guest->bridge))
         return 0;
     if (rf_cluster_member(cluster, node) && !rf_cluster_member_supports(cluster, node, RF_CLUSTER_LEVEL_1))
         return rf_fail(err, RF_BAD_MACHINE,

@@ -186,10 +186,8 @@ int rf_guest_claim_try(const rf_node_model *model, const char *name, enum rf_ope
         return 1;
     if (take_if_free(model, name, operation, &obstacle, &claim, err) < 0)
         return -1;
-    if (rules->refused && rf_placement_refuse_now(model, name, rules->refused, &misplaced) < 0) {
-        rf_autofree char *why = rf_error_text(misplaced);
-        return rf_fail(err, rules->code, "%s", why);
-    }
+    if (rules->refused && rf_placement_refuse_now(model, name, rules->refused, &misplaced) < 0)
+        return rf_fail_as(err, rules->code, misplaced);
     if (obstacle.verdict == RF_VERDICT_REFUSE)
         return rf_fail(err, rules->code, "%s", obstacle.reason);
     *ret_claim = claim;

@@ -328,7 +328,7 @@ const char *rf_cluster_pool_guest(const rf_cluster *cluster, const char *pool)
     json_t *entry;
     json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
     {
-        if (strcmp(rf_json_string(entry, "pool") ?: "", pool) == 0)
+        if (rf_json_is(entry, "pool", pool))
             return name;
     }
     return NULL;

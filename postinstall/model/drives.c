@@ -7,7 +7,7 @@ static void add_server(json_t *drives, const struct rf_node_guest *server)
 {
     size_t index;
     json_t *share;
-    if (json_is_true(json_object_get(server->settings, "home")))
+    if (rf_json_true(server->settings, "home"))
         json_array_append_new(drives,
                               json_pack("{s:s,s:s,s:b}", "server", server->fqdn, "share", "Home", "personal", true));
     json_array_foreach(json_object_get(server->settings, "shares"), index, share)
@@ -34,7 +34,7 @@ static void assign_letters(json_t *drives)
     }
     json_array_foreach(drives, index, drive)
     {
-        const char *next = json_is_true(json_object_get(drive, "personal")) ? "HG" : "STUVWXYZRQPONMLKJI";
+        const char *next = rf_json_true(drive, "personal") ? "HG" : "STUVWXYZRQPONMLKJI";
         for (; *next && !json_object_get(drive, "letter"); next++) {
             rf_autojson json_t *letter = json_stringn(next, 1);
             if (rf_name_set_add(taken, letter))

@@ -2,11 +2,11 @@
 #include "postinstall/model/guest_address.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 
 #include <arpa/inet.h>
-#include <dirent.h>
 #include <string.h>
 
 static char *read_address(const char *path)
@@ -23,12 +23,11 @@ json_t *rf_guest_addresses(const char *root)
 {
     json_t *known = json_object();
     rf_autofree char *directory = rf_format("%s%s", root, RF_STATE_GUESTS);
-    rf_autodir DIR *entries = opendir(directory);
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format("%s/%s/" RF_ADDRESS_FILE, directory, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        rf_autofree char *path = rf_format("%s/%s/" RF_ADDRESS_FILE, directory, entry.name);
         rf_autofree char *address = read_address(path);
-        if (address && entry->d_name[0] != '.')
-            json_object_set_new(known, entry->d_name, json_string(address));
+        if (address && entry.name[0] != '.')
+            json_object_set_new(known, entry.name, json_string(address));
     }
     return known;
 }

@@ -3,10 +3,10 @@
 
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 
-#include <dirent.h>
 #include <string.h>
 
 enum { MARK_MAX = 4096 };
@@ -25,11 +25,10 @@ json_t *rf_guest_pasts(const char *root)
 {
     json_t *pasts = json_object();
     rf_autofree char *directory = rf_format("%s%s", root, RF_STATE_GUESTS);
-    rf_autodir DIR *entries = opendir(directory);
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        json_t *past = entry->d_name[0] == '.' ? NULL : past_of(directory, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        json_t *past = entry.name[0] == '.' ? NULL : past_of(directory, entry.name);
         if (past)
-            json_object_set_new(pasts, entry->d_name, past);
+            json_object_set_new(pasts, entry.name, past);
     }
     return pasts;
 }

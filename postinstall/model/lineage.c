@@ -49,7 +49,7 @@ static bool load(const char *path, const char *name, struct rf_lineage *lineage)
     const char *guest = rf_json_string(record, "guest");
     if (!guest || strcmp(guest, name) != 0 || !set_id(lineage, rf_json_string(record, "id")))
         return false;
-    lineage->inherits = json_is_true(json_object_get(record, "inherits"));
+    lineage->inherits = rf_json_true(record, "inherits");
     lineage->fork = rf_fork_of(record);
     lineage->exported = rf_json_integer(record, "exported", 0);
     for (size_t i = 0; i < RF_TERMS_KEPT; i++)
@@ -69,8 +69,7 @@ int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const ch
         json_object_set_new(record, "earlier", json_array());
     for (size_t i = 0; i < RF_TERMS_KEPT && lineage->earlier[i]; i++)
         json_array_append_new(json_object_get(record, "earlier"), json_integer(lineage->earlier[i]));
-    rf_autofree char *text = rf_json_text(record);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, record, err);
 }
 
 /* A guest from before lineages takes its generation ID, which a cluster has shared already. A failover before the new

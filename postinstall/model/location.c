@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/installed.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
@@ -11,7 +12,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -39,10 +39,8 @@ char *rf_path_in_directory_of(const char *path, const char *other)
 
 static void add_matches(json_t *paths, const char *pattern)
 {
-    RF_CLEANUP(globfree) glob_t found = {0};
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++)
-        json_array_append_new(paths, json_string(found.gl_pathv[i]));
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);)
+        json_array_append_new(paths, json_string(found.path));
 }
 
 static char *record_path(const char *root, const char *name)
@@ -85,9 +83,8 @@ static int store(const char *root, const char *name, const json_t *pools, rf_err
 {
     rf_autofree char *path = record_path(root, name), *directory = rf_format("%s" RF_STATE_LOCATIONS, root);
     rf_autojson json_t *record = json_pack("{s:i,s:O}", "format", FORMAT, "pools", pools);
-    rf_autofree char *text = rf_json_text(record);
     if (json_object_size(pools))
-        return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+        return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, record, err);
     if (!rf_exists(path))
         return 0;
     return rf_remove_file(path, err) < 0 ? -1 : rf_directory_flush(directory, err);
@@ -291,7 +288,7 @@ static void add_arrivals(json_t *facts, const char *root)
     for (size_t i = 0; i < json_array_size(paths); i++) {
         const char *path = json_string_value(json_array_get(paths, i)), *file = strrchr(path, '/') + 1;
         rf_autojson json_t *journal = rf_json_load(path, RECORD_MAX, NULL);
-        json_object_set_new(json_object_get(facts, rf_pool_text(journal, "to")), "arriving",
+        json_object_set_new(json_object_get(facts, rf_json_field(journal, "to")), "arriving",
                             json_stringn(file, strcspn(file, ".")));
     }
 }

@@ -43,7 +43,7 @@ static json_t *load_file(const char *path)
 
 bool rf_operation_shared(const json_t *record)
 {
-    return json_is_true(json_object_get(record, "shared"));
+    return rf_json_true(record, "shared");
 }
 
 const char *rf_operation_other_host(const rf_node_model *model, const char *name, const json_t *record)
@@ -72,7 +72,7 @@ enum rf_operation rf_operation_of(const json_t *record)
 
 bool rf_operation_scheduled(const json_t *record)
 {
-    return json_is_true(json_object_get(record, "scheduled"));
+    return rf_json_true(record, "scheduled");
 }
 
 json_t *rf_operation_new(enum rf_operation operation, json_t *details)
@@ -86,8 +86,8 @@ json_t *rf_operation_new(enum rf_operation operation, json_t *details)
 int rf_operation_store(const char *state, const char *name, const json_t *record, rf_error **err)
 {
     rf_autofree char *directory = rf_format("%s%s", state, &RF_OPERATIONS_DIR[strlen(RF_STATE_DIR)]);
-    rf_autofree char *path = rf_format("%s/%s.json", directory, name), *text = rf_json_text(record);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    rf_autofree char *path = rf_format("%s/%s.json", directory, name);
+    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, record, err);
 }
 
 /* Without the progress of a download, whose images are on this node only. */
@@ -95,8 +95,7 @@ static int share(const char *path, const json_t *record, rf_error **err)
 {
     rf_autojson json_t *before = load_file(path), *common = json_deep_copy(record);
     json_object_del(common, "next");
-    rf_autofree char *text = rf_json_text(common);
-    return json_equal(before, common) ? 0 : rf_write_file(path, text, strlen(text), 0600, err);
+    return json_equal(before, common) ? 0 : rf_json_save(path, common, err);
 }
 
 int rf_operation_save(const rf_node_model *model, const char *name, const json_t *record, rf_error **err)

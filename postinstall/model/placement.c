@@ -23,7 +23,7 @@ static enum rf_placement classify(const rf_cluster *cluster, const char *name, c
         return RF_GUEST_ELSEWHERE;
     if (host && !rf_cluster_guest_confirmed(cluster, name))
         return RF_GUEST_UNCONFIRMED;
-    return json_is_true(json_object_get(entry, "lost")) ? RF_GUEST_LOST : RF_GUEST_HERE;
+    return rf_json_true(entry, "lost") ? RF_GUEST_LOST : RF_GUEST_HERE;
 }
 
 static const char *host_of(const rf_node_model *model, const char *name)

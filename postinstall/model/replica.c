@@ -50,8 +50,8 @@ bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_repl
         .state = state_named(rf_json_string(entry, "state")),
         .minor = (unsigned)rf_json_integer(entry, "minor", 0),
         .moving = json_object_get(guest, "move") != NULL,
-        .left = json_is_true(json_object_get(entry, "stopped")),
-        .shut_down = json_is_true(json_object_get(entry, "shut_down")),
+        .left = rf_json_true(entry, "stopped"),
+        .shut_down = rf_json_true(entry, "shut_down"),
         .adding = (size_t)rf_json_integer(entry, "adding", 0),
     };
     ret_replica->stopped = ret_replica->left || ret_replica->shut_down || ret_replica->adding;

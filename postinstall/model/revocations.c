@@ -220,10 +220,9 @@ int rf_revocations_record(const struct rf_node_guest *guest, const char *stamp, 
 {
     rf_autofree char *path = rf_guest_state_path(guest, RECORD), *known = recorded(guest, "failure");
     rf_autojson json_t *record = json_pack("{s:s*,s:s*}", "applied", stamp, "failure", failure);
-    rf_autofree char *text = rf_json_text(record);
     if (failure && (known || !rf_revocations_pending(guest)))
         return 0;
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_json_save(path, record, err);
 }
 
 bool rf_revocations_pending(const struct rf_node_guest *guest)

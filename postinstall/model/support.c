@@ -29,7 +29,7 @@ json_t *rf_debian_support(const char *root)
         return NULL;
     version[strcspn(version, ".")] = '\0';
     for (char *rest = table, *row; (row = strsep(&rest, "\n"));) {
-        const time_t end = strncmp(row, version, strlen(version)) == 0 && row[strlen(version)] == ',' ? end_in(row) : 0;
+        const time_t end = rf_starts_with(row, version) && row[strlen(version)] == ',' ? end_in(row) : 0;
         if (end)
             return json_pack("{s:s,s:s,s:I}", "name", "Debian", "version", version, "end_of_support", (json_int_t)end);
     }

@@ -10,14 +10,9 @@
 
 enum { RENAMES_MAX = 100 };
 
-static const char *text_of(const json_t *entry, const char *key)
-{
-    return rf_json_string(entry, key) ?: "";
-}
-
 static bool is_disabled(const json_t *entry)
 {
-    return json_is_true(json_object_get(entry, "disabled"));
+    return rf_json_true(entry, "disabled");
 }
 
 json_int_t rf_entry_next_time(const json_t *previous)
@@ -32,7 +27,7 @@ json_int_t rf_entry_next_time(const json_t *previous)
 /* Release 0.2.0 keeps `renamed` when it writes a newcomer's entry. */
 bool rf_entry_is_live(const json_t *entry)
 {
-    return entry && (*text_of(entry, "id") || !*text_of(entry, "renamed"));
+    return entry && (*rf_json_field(entry, "id") || !*rf_json_field(entry, "renamed"));
 }
 
 static const char *key_of(const json_t *entries, const char *id)
@@ -41,7 +36,7 @@ static const char *key_of(const json_t *entries, const char *id)
     json_t *entry;
     json_object_foreach((json_t *)entries, key, entry)
     {
-        if (id && *id && strcmp(text_of(entry, "id"), id) == 0 &&
+        if (id && *id && rf_json_is(entry, "id", id) &&
             (!found || rf_json_integer(entry, "at", 0) > rf_json_integer(json_object_get(entries, found), "at", 0)))
             found = key;
     }
@@ -50,8 +45,7 @@ static const char *key_of(const json_t *entries, const char *id)
 
 static bool is_another(const json_t *entry, const char *id)
 {
-    return id && *id && *text_of(entry, "id") && strcmp(text_of(entry, "id"), id) != 0 &&
-           !json_is_true(json_object_get(entry, "by_name"));
+    return id && *id && *rf_json_field(entry, "id") && !rf_json_is(entry, "id", id) && !rf_json_true(entry, "by_name");
 }
 
 json_t *rf_entry_of(const json_t *entries, const char *key, const char *id)
@@ -66,7 +60,7 @@ const char *rf_entry_successor(const json_t *entries, const char *key)
         const json_t *entry = json_object_get(entries, key);
         if (!entry || rf_entry_is_live(entry))
             break;
-        key = text_of(entry, "renamed");
+        key = rf_json_field(entry, "renamed");
     }
     return key;
 }
@@ -74,10 +68,7 @@ const char *rf_entry_successor(const json_t *entries, const char *key)
 static bool had_name(const json_t *entry, const char *name)
 {
     const json_t *former = json_object_get(entry, "former");
-    for (size_t i = 0; i < json_array_size(former); i++)
-        if (strcmp(json_string_value(json_array_get(former, i)) ?: "", name) == 0)
-            return true;
-    return false;
+    return rf_json_contains(former, name);
 }
 
 bool rf_entries_block(const json_t *entries, const char *name)
@@ -102,7 +93,7 @@ static void put(json_t *entries, const char *key, const json_t *base, const json
                               "sid", "", "renamed", "", "former", "retired", 0, "heir", "");
     json_object_update(entry, (json_t *)base);
     json_object_set_new(entry, "by_name", json_boolean(!json_object_get(change, "id") && !strchr(key, ':')));
-    json_object_set_new(entry, "removed", json_boolean(json_is_true(json_object_get(previous, "removed"))));
+    json_object_set_new(entry, "removed", json_boolean(rf_json_true(previous, "removed")));
     json_object_update(entry, (json_t *)change);
     json_object_set_new(entry, "at", json_integer(rf_entry_next_time(previous)));
     json_object_set_new(entries, key, entry);
@@ -126,7 +117,7 @@ void rf_entry_move(json_t *entries, const char *from, const char *to)
     uuid_t random;
     uuid_generate_random(random); /* for a person whose GUID nobody knows; it matches no account */
     uuid_unparse_lower(random, id);
-    const char *own = *text_of(entry, "id") ? text_of(entry, "id") : id;
+    const char *own = *rf_json_field(entry, "id") ? rf_json_field(entry, "id") : id;
     rf_autofree char *target = to ? rf_strdup(to) : rf_format("%s:%s", source, own);
     if (is_another(json_object_get(entries, target), own))
         rf_entry_move(entries, target, NULL);

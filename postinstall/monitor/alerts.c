@@ -56,7 +56,7 @@ json_t *rf_alerts_due(json_t *record, const json_t *problems, time_t now, bool r
 
 static bool is(const json_t *alert, const char *state)
 {
-    return strcmp(rf_json_string(alert, "state"), state) == 0;
+    return rf_json_is(alert, "state", state);
 }
 
 void rf_alerts_sent(json_t *record, const json_t *due, time_t now)

@@ -23,7 +23,7 @@ static void set_number(json_t *summary, const char *key, json_int_t value)
 static bool is_named(const json_t *attribute, const char *const *names)
 {
     for (; *names; names++)
-        if (strcmp(rf_json_string(attribute, "name") ?: "", *names) == 0)
+        if (rf_json_is(attribute, "name", *names))
             return true;
     return false;
 }
@@ -67,8 +67,7 @@ static bool self_test_failed(const json_t *report)
         json_object_get(json_object_get(json_object_get(report, "ata_smart_data"), "self_test"), "status");
     const json_t *nvme = json_array_get(json_object_get(json_object_get(report, "nvme_self_test_log"), "table"), 0);
     const json_int_t result = rf_json_integer(json_object_get(nvme, "self_test_result"), "value", 0);
-    return json_is_false(json_object_get(ata, "passed")) ||
-           (result >= NVME_TEST_FAILED_FIRST && result <= NVME_TEST_FAILED_LAST);
+    return rf_json_false(ata, "passed") || (result >= NVME_TEST_FAILED_FIRST && result <= NVME_TEST_FAILED_LAST);
 }
 
 static char *warning_of(const json_t *summary, const json_t *report)
@@ -77,7 +76,7 @@ static char *warning_of(const json_t *summary, const json_t *report)
     const long long reallocated = rf_json_integer(summary, "reallocated_sectors", 0);
     const long long wear = rf_json_integer(summary, "wear_percent", 0);
     rf_autofree char *text = NULL;
-    if (json_is_false(json_object_get(summary, "passed")))
+    if (rf_json_false(summary, "passed"))
         rf_append(&text, ", SMART health check failed");
     if (self_test_failed(report))
         rf_append(&text, ", last self-test failed");

@@ -100,7 +100,7 @@ enum rf_move_action rf_move_target_action(const struct rf_move_target_state *sta
 
 bool rf_node_drained(const rf_cluster *cluster, const char *node)
 {
-    return json_is_true(json_object_get(rf_cluster_setting(cluster, "drained"), node));
+    return rf_json_true(rf_cluster_setting(cluster, "drained"), node);
 }
 
 json_t *rf_drain_targets(const rf_cluster *cluster, const char *node, const json_t *room)

@@ -22,9 +22,8 @@ void rf_move_failure_record(const rf_node_model *model, const char *name, const 
     rf_autofree char *shown = rf_strdup(cause);
     rf_autojson json_t *record = json_pack("{s:I,s:s,s:o*}", "time", (json_int_t)time(NULL), "to", target, "cause",
                                            json_string(rf_printable(shown)));
-    rf_autofree char *text = rf_json_text(record);
     if (rf_make_dirs(directory, 0700, NULL) == 0)
-        rf_write_file(path, text, strlen(text), 0600, NULL);
+        rf_json_save(path, record, NULL);
 }
 
 char *rf_move_failure(const rf_node_model *model, const char *name, time_t now)

@@ -3,12 +3,12 @@
 
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/model/disks.h"
 
-#include <glob.h>
 #include <string.h>
 
 #define JOURNALS RF_STATE_CLUSTER "/moves"
@@ -102,7 +102,7 @@ const char *rf_move_text(const struct rf_move *move, const char *key)
 
 bool rf_move_flag(const struct rf_move *move, const char *key)
 {
-    return json_is_true(json_object_get(move->journal, key));
+    return rf_json_true(move->journal, key);
 }
 
 int rf_move_note(struct rf_move *move, const char *key, json_t *value, rf_error **err)
@@ -133,10 +133,8 @@ json_t *rf_move_journals(const char *root, enum rf_move_side side)
 {
     json_t *names = json_object();
     rf_autofree char *pattern = rf_format("%s" JOURNALS "/*%s", root, suffixes[side]);
-    RF_CLEANUP(globfree) glob_t found = {0};
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        const char *file = strrchr(found.gl_pathv[i], '/') + 1;
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);) {
+        const char *file = found.name;
         json_object_setn_new(names, file, strcspn(file, "."), json_true());
     }
     return names;

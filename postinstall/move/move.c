@@ -295,10 +295,8 @@ static int admit_and_run(struct rf_move *move, const char *kill_at, rf_error **e
 {
     rf_autoerror rf_error *error = NULL;
     const char *target = move->request->target;
-    if (admit(move, &error) < 0) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_BAD_MACHINE, "cannot move %s to %s: %s", move->name, target, why);
-    }
+    if (admit(move, &error) < 0)
+        return rf_fail_from(err, RF_BAD_MACHINE, error, "cannot move %s to %s", move->name, target);
     move->try_offline = false;
     if (run_stages(move, kill_at, &error) < 0 && resolve(move, error, err) < 0)
         return -1;

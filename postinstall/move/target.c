@@ -77,7 +77,7 @@ static int check_pools(const struct rf_move *move, const json_t *args, rf_error 
     uint64_t bytes[RF_GUEST_DISKS_MAX] = {0};
     const size_t count = json_object_get(args, "pools") ? rf_move_disk_count(args) : 0;
     if (move->ops->pooled) {
-        rf_autojson json_t *record = rf_owner_load_complete(rf_pool_text(args, "pool"), move->name, err);
+        rf_autojson json_t *record = rf_owner_load_complete(rf_json_field(args, "pool"), move->name, err);
         return record ? 0 : -1;
     }
     for (size_t i = 0; i < count; i++)
@@ -106,7 +106,7 @@ static int check_room(const struct rf_move *move, const json_t *args, rf_error *
         return -1;
     if (share.bytes < bytes)
         return refuse_shortage(move, "disk space", bytes, share.bytes, err);
-    if (json_is_true(json_object_get(args, "running")) && left < memory)
+    if (rf_json_true(args, "running") && left < memory)
         return refuse_shortage(move, "memory", memory, left, err);
     return 0;
 }
@@ -426,8 +426,7 @@ int rf_target_discard(struct rf_move *move, const json_t *args, json_t **ret_res
     const bool received = json_object_get(move->journal, "received");
     const bool complete = state == RF_PEER_PAUSED || (state == RF_PEER_RECEIVING && received);
     const bool was_complete = complete || received || (state == RF_PEER_NOTHING && move->ops->live);
-    const bool keep = json_is_true(json_object_get(args, "keep")) ||
-                      (was_complete && json_is_true(json_object_get(args, "source_lost")));
+    const bool keep = rf_json_true(args, "keep") || (was_complete && rf_json_true(args, "source_lost"));
     rf_autofree char *kept = rf_node_path(move->model, RF_MOVE_KEPT "%s", move->name, complete ? "" : "unverified-");
     return state < 0 ? -1 : discard(move, keep ? kept : NULL, err);
 }

@@ -6,12 +6,12 @@
 #include "base/core/file.h"
 #include "base/core/installed.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/network/card.h"
 #include "postinstall/network/uplink_config.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 
@@ -165,9 +165,8 @@ json_t *rf_bridge_facts(const char *root)
 {
     json_t *facts = json_object();
     rf_autofree char *directory = rf_format("%s" RF_NETWORKD_DIR, root), *netdev = NULL;
-    rf_autodir DIR *entries = opendir(directory);
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *name = name_of(entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        rf_autofree char *name = name_of(entry.name);
         if (!name)
             continue;
         rf_autofree char *base = rf_format(RF_NETWORKD_DIR "/" OWN_PREFIX "%s", name);
@@ -224,11 +223,10 @@ static const struct rf_node_guest *guest_at(const rf_node_model *model, const ch
 static char *guests_at(const rf_node_model *model, const char *device)
 {
     rf_autofree char *directory = rf_node_path(model, "/sys/class/net/%s/brif", device), *names = NULL;
-    rf_autodir DIR *ports = opendir(directory);
-    for (struct dirent *port; ports && (port = readdir(ports));) {
-        const struct rf_node_guest *guest = guest_at(model, port->d_name);
-        if (strncmp(port->d_name, RF_LAN_PORT_PREFIX, strlen(RF_LAN_PORT_PREFIX)) == 0)
-            rf_append(&names, "%s%s", names ? ", " : "", guest ? guest->asked->name : port->d_name);
+    for (rf_autolisting port = rf_list_directory(directory); rf_listing_next(&port);) {
+        const struct rf_node_guest *guest = guest_at(model, port.name);
+        if (rf_starts_with(port.name, RF_LAN_PORT_PREFIX))
+            rf_append(&names, "%s%s", names ? ", " : "", guest ? guest->asked->name : port.name);
     }
     return RF_STEAL(names);
 }
@@ -250,11 +248,10 @@ static int refuse_in_use(const rf_node_model *model, const char *device, rf_erro
 static int refuse_moving(const struct rf_node_bridge *bridge, const char *card, rf_error **err)
 {
     rf_autofree char *directory = rf_node_path(bridge->node, "/sys/class/net");
-    rf_autodir DIR *entries = opendir(directory);
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *port = rf_node_path(bridge->node, "/sys/class/net/%s/brif/%s", entry->d_name, card);
-        if (strcmp(entry->d_name, bridge->device) != 0 && rf_exists(port) &&
-            refuse_in_use(bridge->node, entry->d_name, err) < 0)
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        rf_autofree char *port = rf_node_path(bridge->node, "/sys/class/net/%s/brif/%s", entry.name, card);
+        if (strcmp(entry.name, bridge->device) != 0 && rf_exists(port) &&
+            refuse_in_use(bridge->node, entry.name, err) < 0)
             return -1;
     }
     return 0;

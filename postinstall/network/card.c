@@ -3,9 +3,9 @@
 #include "postinstall/network/card.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 
-#include <dirent.h>
 #include <string.h>
 
 enum { ROUTES_MAX = 1 << 20, FILE_MAX = 65536 };
@@ -27,15 +27,14 @@ static int by_name(const void *left, const void *right)
 size_t rf_cards(const rf_node_model *model, struct rf_card **ret_cards)
 {
     rf_autofree char *path = rf_node_path(model, "/sys/class/net");
-    rf_autodir DIR *entries = opendir(path);
     struct rf_card *cards = rf_alloc(sizeof(*cards));
     size_t count = 0;
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *address = address_of(model, entry->d_name);
-        if (!address || strlen(address) >= sizeof(cards->mac) || strlen(entry->d_name) >= sizeof(cards->name))
+    for (rf_autolisting entry = rf_list_directory(path); rf_listing_next(&entry);) {
+        rf_autofree char *address = address_of(model, entry.name);
+        if (!address || strlen(address) >= sizeof(cards->mac) || strlen(entry.name) >= sizeof(cards->name))
             continue;
         struct rf_card *card = rf_array_add(&cards, &count, sizeof(*card));
-        strcpy(card->name, entry->d_name);
+        strcpy(card->name, entry.name);
         strcpy(card->mac, address);
     }
     qsort(cards, count, sizeof(*cards), by_name);
@@ -86,11 +85,6 @@ char *rf_card_in_file(const rf_node_model *model, const char *file)
     return at ? rf_format("%.*s", (int)strcspn(at + strlen(key), "\n"), at + strlen(key)) : NULL;
 }
 
-static bool is(const char *field, const char *wanted)
-{
-    return field && strcmp(field, wanted) == 0;
-}
-
 /* Columns of /proc/net/route: interface, destination, gateway, flags, …, and of /proc/net/ipv6_route: destination, its prefix, …, the
  * interface last. */
 static bool leads_out(char *line, bool six, const char *card)
@@ -103,9 +97,9 @@ static bool leads_out(char *line, bool six, const char *card)
     if (count < 4)
         return false;
     const char *interface = six ? fields[count - 1] : fields[0];
-    bool all = six ? is(fields[0], "00000000000000000000000000000000") && is(fields[1], "00")
-                   : is(fields[1], "00000000") && !is(fields[0], "Iface");
-    return all && !is(interface, "lo") && (!card || is(interface, card));
+    bool all = six ? rf_same(fields[0], "00000000000000000000000000000000") && rf_same(fields[1], "00")
+                   : rf_same(fields[1], "00000000") && !rf_same(fields[0], "Iface");
+    return all && !rf_same(interface, "lo") && (!card || rf_same(interface, card));
 }
 
 static bool any_leads_out(const rf_node_model *model, const char *file, bool six, const char *card)

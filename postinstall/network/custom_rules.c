@@ -2,6 +2,7 @@
 #include "postinstall/network/custom_rules.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/network/firewall.h"
 
@@ -10,9 +11,8 @@
 bool rf_custom_rules_exist(const char *root)
 {
     rf_autofree char *path = rf_format("%s" RF_RULESETS_DIR, root);
-    rf_autodir DIR *entries = opendir(path);
-    for (struct dirent *entry; entries && (entry = readdir(entries));)
-        if (fnmatch("*.nft", entry->d_name, FNM_PERIOD) == 0 && fnmatch("richtfest-*", entry->d_name, 0) != 0)
+    for (rf_autolisting entry = rf_list_directory(path); rf_listing_next(&entry);)
+        if (fnmatch("*.nft", entry.name, FNM_PERIOD) == 0 && fnmatch("richtfest-*", entry.name, 0) != 0)
             return true;
     return false;
 }

@@ -111,7 +111,7 @@ static char *primary_address(const json_t *state, const char *interface, unsigne
     size_t index = 0;
     for (const json_t *entry; (entry = rf_net_next_address(state, interface, &index));) {
         const char *address = rf_json_string(entry, "address");
-        if (rf_ip_family(address) == family && (family == RF_IPV6 || json_is_true(json_object_get(entry, "global"))))
+        if (rf_ip_family(address) == family && (family == RF_IPV6 || rf_json_true(entry, "global")))
             return rf_format("%.*s", (int)strcspn(address, "/"), address);
     }
     return NULL;

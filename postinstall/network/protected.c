@@ -4,6 +4,7 @@
 #include "base/core/config_file.h"
 #include "base/core/file.h"
 #include "base/core/ip.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/http/fetch.h"
@@ -12,7 +13,6 @@
 #include "profiles/values/storage_names.h"
 
 #include <arpa/inet.h>
-#include <glob.h>
 #include <netdb.h>
 #include <string.h>
 
@@ -43,7 +43,7 @@ static void add_tang(json_t *hosts, const char *url)
         return;
     char *port = host;
     strsep(&port, ":");
-    add_service(hosts, host, port ? atoi(port) : strncmp(url, "https:", strlen("https:")) == 0 ? 443 : 80);
+    add_service(hosts, host, port ? atoi(port) : rf_starts_with(url, "https:") ? 443 : 80);
 }
 
 static void add_server(json_t *hosts, const char *server, unsigned usual_port)
@@ -203,12 +203,9 @@ static void append_mounts(char **commands, const rf_node_model *model)
 static void append_sessions(char **commands, const rf_node_model *model)
 {
     rf_autofree char *pattern = rf_node_path(model, "/sys/class/iscsi_connection/*");
-    RF_CLEANUP(globfree) glob_t found = {0};
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        rf_autofree char *address_file = rf_format("%s/address", found.gl_pathv[i]),
-                         *address = rf_read_line(address_file);
-        rf_autofree char *port_file = rf_format("%s/port", found.gl_pathv[i]), *port = rf_read_line(port_file);
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);) {
+        rf_autofree char *address_file = rf_format("%s/address", found.path), *address = rf_read_line(address_file);
+        rf_autofree char *port_file = rf_format("%s/port", found.path), *port = rf_read_line(port_file);
         if (address && port)
             append_connected(commands, address, strtoul(port, NULL, 10));
     }

@@ -61,7 +61,7 @@ void rf_renewal_reported(const rf_node_model *model, const json_t *changes)
         const struct rf_node_guest *guest = rf_node_guest_named(model, rf_json_string(change, "guest"));
         rf_autofree char *state = rf_guest_state_path(guest, ""), *path = rf_guest_state_path(guest, REPORTED);
         rf_autofree char *line = rf_format("%s\n", rf_json_string(change, "message"));
-        if (json_is_true(json_object_get(change, "over")))
+        if (rf_json_true(change, "over"))
             rf_remove_file(path, NULL);
         else if (rf_make_dirs(state, 0700, NULL) == 0)
             rf_write_file(path, line, strlen(line), 0600, NULL);

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/installed.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
@@ -13,7 +14,6 @@
 #include "profiles/values/spelling.h"
 #include "profiles/yaml/yaml.h"
 
-#include <dirent.h>
 #include <net/if.h>
 #include <string.h>
 
@@ -35,11 +35,10 @@ static char *read_text(const rf_node_model *node, const char *file, size_t max)
 bool rf_nic_is_configured(const rf_node_model *node, const char *mac)
 {
     rf_autofree char *directory = rf_node_path(node, RF_NETWORKD_DIR);
-    rf_autodir DIR *entries = opendir(directory);
     bool found = false;
-    for (struct dirent *entry; entries && !found && (entry = readdir(entries));) {
-        rf_autofree char *file = rf_format(RF_NETWORKD_DIR "/%s", entry->d_name);
-        rf_autofree char *text = entry->d_name[0] == '.' ? NULL : read_text(node, file, TEXT_MAX);
+    for (rf_autolisting entry = rf_list_directory(directory); !found && rf_listing_next(&entry);) {
+        rf_autofree char *file = rf_format(RF_NETWORKD_DIR "/%s", entry.name);
+        rf_autofree char *text = entry.name[0] == '.' ? NULL : read_text(node, file, TEXT_MAX);
         found = text && strcasestr(text, mac);
     }
     return found;

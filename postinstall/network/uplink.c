@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/installed.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/network/bridge.h"
@@ -14,7 +15,6 @@
 #include "postinstall/network/uplink_config.h"
 #include "profiles/schema/uplink.h"
 
-#include <dirent.h>
 #include <string.h>
 
 enum { TEXT_MAX = 65536 };
@@ -37,12 +37,11 @@ static bool same(const char *left, const char *right)
 static bool leads_out(const rf_node_model *model, const char *card)
 {
     rf_autofree char *directory = rf_node_path(model, "/sys/class/net");
-    rf_autodir DIR *entries = opendir(directory);
     bool out = rf_way_out(model, card);
-    for (struct dirent *entry; entries && !out && (entry = readdir(entries));) {
-        rf_autofree char *port = rf_node_path(model, "/sys/class/net/%s/brif/%s", entry->d_name, card);
-        rf_autofree char *lower = rf_node_path(model, "/sys/class/net/%s/lower_%s", entry->d_name, card);
-        out = (rf_exists(port) || rf_exists(lower)) && rf_way_out(model, entry->d_name);
+    for (rf_autolisting entry = rf_list_directory(directory); !out && rf_listing_next(&entry);) {
+        rf_autofree char *port = rf_node_path(model, "/sys/class/net/%s/brif/%s", entry.name, card);
+        rf_autofree char *lower = rf_node_path(model, "/sys/class/net/%s/lower_%s", entry.name, card);
+        out = (rf_exists(port) || rf_exists(lower)) && rf_way_out(model, entry.name);
     }
     return out;
 }
@@ -64,17 +63,12 @@ json_t *rf_uplink_facts(const char *root)
                      files.text[RF_FILE_SETTINGS], "boot_args", files.text[RF_FILE_BOOT_ARGS]);
 }
 
-static bool is_set(const json_t *facts, const char *key)
-{
-    return json_is_true(json_object_get(facts, key));
-}
-
 char *rf_uplink_text(const json_t *facts)
 {
     const char *instead = rf_json_string(facts, "instead");
     if (!instead)
         return NULL;
-    if (is_set(facts, "bond"))
+    if (rf_json_true(facts, "bond"))
         return rf_format("the bond's NICs (%s) are missing, and the fallback NIC %s is used instead; update "
                          "`network.uplink.bond.members` and apply the profile",
                          rf_json_string(facts, "card"), instead);
@@ -86,7 +80,7 @@ char *rf_uplink_text(const json_t *facts)
 static bool names_another(const rf_profile *profile, const json_t *facts)
 {
     const char *wanted = profile->network.uplink.match_mac;
-    if (!facts || (!wanted && (is_set(facts, "bridge") || is_set(facts, "bond"))))
+    if (!facts || (!wanted && (rf_json_true(facts, "bridge") || rf_json_true(facts, "bond"))))
         return false;
     return !same(rf_json_string(facts, "card"), wanted);
 }
@@ -94,7 +88,7 @@ static bool names_another(const rf_profile *profile, const json_t *facts)
 /* A running node neither creates nor removes the bridge over its uplink. */
 static bool same_bridging(const rf_profile *profile, const json_t *facts)
 {
-    return is_set(facts, "bridge") == (rf_bridge_uplink(profile) != NULL);
+    return rf_json_true(facts, "bridge") == (rf_bridge_uplink(profile) != NULL);
 }
 
 char *rf_uplink_new_settings(const rf_profile *profile, const json_t *facts)
@@ -103,7 +97,7 @@ char *rf_uplink_new_settings(const rf_profile *profile, const json_t *facts)
     rf_autouplinkfiles struct rf_uplink_files files = rf_uplink_config(profile, &current);
     const char *settings = files.text[RF_FILE_SETTINGS];
     const bool outdated =
-        is_set(facts, "outdated") && same_bridging(profile, facts) && !rf_json_string(facts, "instead");
+        rf_json_true(facts, "outdated") && same_bridging(profile, facts) && !rf_json_string(facts, "instead");
     if (!facts || (same(settings, rf_json_string(facts, "settings")) && !outdated))
         return NULL;
     return rf_strdup(settings ? settings : RF_UPLINK_DEFAULT);
@@ -112,7 +106,7 @@ char *rf_uplink_new_settings(const rf_profile *profile, const json_t *facts)
 bool rf_uplink_differs(const rf_profile *profile, const json_t *facts)
 {
     rf_autofree char *settings = rf_uplink_new_settings(profile, facts);
-    return settings || names_another(profile, facts) || is_set(facts, "reload");
+    return settings || names_another(profile, facts) || rf_json_true(facts, "reload");
 }
 
 static enum rf_probe uplink_probe(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -268,7 +262,7 @@ static int apply(struct rf_step_env *env, const rf_node_model *model, bool unatt
     if (rf_uplink_lock(model, &lock, err) < 0 || rf_uplink_recover(env->runner, model, err) < 0)
         return -1;
     rf_autojson json_t *facts = rf_uplink_facts(model->root);
-    if (check_card(model, wanted, is_set(facts, "bridge"), err) < 0)
+    if (check_card(model, wanted, rf_json_true(facts, "bridge"), err) < 0)
         return -1;
     if (needs_reconfiguring(model, model->profile, facts))
         return reconfigure(env, model, unattended, err);

@@ -113,8 +113,7 @@ static bool is_assigned(const json_t *state, const char *interface, const char *
     size_t index = 0;
     for (const json_t *entry; (entry = rf_net_next_address(state, interface, &index));) {
         const char *found = rf_json_string(entry, "address");
-        if (address ? rf_ip_equal(found, address)
-                    : rf_ip_family(found) == RF_IPV4 && json_is_true(json_object_get(entry, "dynamic")))
+        if (address ? rf_ip_equal(found, address) : rf_ip_family(found) == RF_IPV4 && rf_json_true(entry, "dynamic"))
             return true;
     }
     return false;

@@ -6,7 +6,7 @@
 
 static bool settled_there(const json_t *facts, const char *guest)
 {
-    return json_is_true(json_object_get(json_object_get(json_object_get(facts, "guests"), guest), "settled"));
+    return rf_json_true(json_object_get(json_object_get(facts, "guests"), guest), "settled");
 }
 
 json_t *rf_artefact_notes(const rf_profile *profile, const json_t *artefacts, const json_t *facts)

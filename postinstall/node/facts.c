@@ -6,6 +6,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/kvm.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/private.h"
@@ -38,8 +39,6 @@
 #include "postinstall/node/upkeep_plan.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
-
-#include <dirent.h>
 
 const char *rf_domain_state_name(int state)
 {
@@ -74,19 +73,18 @@ static json_t *admins_json(const char *root)
 {
     json_t *admins = json_object();
     rf_autofree char *directory = rf_format("%s%s", root, RF_SSH_KEYS_DIR);
-    rf_autodir DIR *entries = opendir(directory);
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        if (entry->d_name[0] == '.')
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        if (entry.name[0] == '.')
             continue;
-        rf_autofree char *keys = rf_format("%s/%s", RF_SSH_KEYS_DIR, entry->d_name);
-        rf_autofree char *age = rf_format("%s%s/admins/%s.age", root, RF_STATE_HANDOVER, entry->d_name);
+        rf_autofree char *keys = rf_format("%s/%s", RF_SSH_KEYS_DIR, entry.name);
+        rf_autofree char *age = rf_format("%s%s/admins/%s.age", root, RF_STATE_HANDOVER, entry.name);
         json_t *digest = digest_of(root, keys);
         if (digest)
-            json_object_set_new(admins, entry->d_name,
+            json_object_set_new(admins, entry.name,
                                 json_pack("{s:o,s:b,s:b,s:o*,s:o*}", "keys", digest, "handed_over", rf_exists(age),
                                           "ours", rf_admin_keys_ours(keys), "shut_out",
-                                          rf_admin_shut_out(root, entry->d_name) ? json_true() : NULL, "suspended",
-                                          rf_admin_suspended(root, entry->d_name) ? json_true() : NULL));
+                                          rf_admin_shut_out(root, entry.name) ? json_true() : NULL, "suspended",
+                                          rf_admin_suspended(root, entry.name) ? json_true() : NULL));
     }
     return admins;
 }

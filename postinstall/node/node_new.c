@@ -172,10 +172,10 @@ rf_node_model *rf_node_model_new(const rf_profile *profile, const json_t *facts,
     model->uplink_mac = uplink_mac(profile, facts);
     model->room = rf_pool_room_new();
     model->libvirt = rf_libvirt_new(o->uri ? o->uri : RF_LIBVIRT_URI, o->patience);
-    model->kvm = !json_is_false(json_object_get(facts, "kvm"));
+    model->kvm = !rf_json_false(facts, "kvm");
     model->kvm_reason = rf_strdup(rf_json_string(facts, "kvm_reason"));
-    model->unattended = json_is_true(json_object_get(facts, "unattended"));
-    model->emulated = json_is_true(json_object_get(facts, "emulated"));
+    model->unattended = rf_json_true(facts, "unattended");
+    model->emulated = rf_json_true(facts, "emulated");
     if (profile->network.guests.subnet && rf_subnet_parse(profile->network.guests.subnet, &model->subnet, NULL) < 0)
         return NULL;
     model->cluster = rf_cluster_new(profile, facts, model->root, problems);

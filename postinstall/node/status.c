@@ -72,8 +72,8 @@ static void add_health(json_t *json, const struct rf_node_guest *guest, json_t *
 static void add_recorded_health(json_t *json, const struct rf_node_guest *guest)
 {
     rf_autojson json_t *record = rf_probe_cache_load(guest, time(NULL));
-    const bool failed = json_is_true(json_object_get(record, "failed"));
-    const bool stale = json_is_true(json_object_get(record, "stale"));
+    const bool failed = rf_json_true(record, "failed");
+    const bool stale = rf_json_true(record, "stale");
     json_t *probes = json_object_get(record, "probes");
     json_object_update_new(json, json_pack("{s:b,s:s*,s:b,s:O*,s:O}", "healthy", !failed && !stale, "since",
                                            failed || stale ? NULL : healthy_since(probes), "stale", stale && !failed,
@@ -313,11 +313,11 @@ static const char *health_of(const json_t *guest)
 {
     const json_t *probes = json_object_get(guest, "probes");
     for (size_t i = 0; i < json_array_size(probes); i++)
-        if (json_is_true(json_object_get(json_array_get(probes, i), "booting")))
+        if (rf_json_true(json_array_get(probes, i), "booting"))
             return "booting";
-    if (json_is_true(json_object_get(guest, "stale")))
+    if (rf_json_true(guest, "stale"))
         return "not checked";
-    return json_is_true(json_object_get(guest, "healthy")) ? "healthy" : "unhealthy";
+    return rf_json_true(guest, "healthy") ? "healthy" : "unhealthy";
 }
 
 static void append_guest(char **text, const json_t *guest)
@@ -335,12 +335,12 @@ static void append_guest(char **text, const json_t *guest)
         rf_append(text, "  %s\n", json_string_value(json_array_get(waiting, i)));
     if (rf_json_string(guest, "published"))
         rf_append(text, "  published:               https://%s/%s\n", rf_json_string(guest, "published"),
-                  json_is_true(json_object_get(guest, "own_ca")) ? " (node's CA: no ACME certificate yet)" : "");
+                  rf_json_true(guest, "own_ca") ? " (node's CA: no ACME certificate yet)" : "");
     if (rf_json_string(guest, "joins"))
         rf_append(text, "  worker of:               %s\n", rf_json_string(guest, "joins"));
     if (rf_json_string(guest, "certificate_warning"))
         rf_append(text, "  warning:                 %s\n", rf_json_string(guest, "certificate_warning"));
-    if (json_is_true(json_object_get(guest, "restart_needed")))
+    if (rf_json_true(guest, "restart_needed"))
         rf_append(
             text,
             "  restart needed:          the new definition takes effect after the guest is shut down and started\n");
@@ -391,13 +391,12 @@ static void append_node(char **text, const json_t *status)
     const json_t *network = json_object_get(status, "network"), *pool = json_object_get(status, "pool");
     if (network)
         rf_append(text, "network %s (%s): %s\n", or_dash(rf_json_string(network, "name")),
-                  or_dash(rf_json_string(network, "subnet")),
-                  json_is_true(json_object_get(network, "active")) ? "active" : "inactive");
+                  or_dash(rf_json_string(network, "subnet")), rf_json_true(network, "active") ? "active" : "inactive");
     if (pool) {
         rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(pool, "size", 0));
         rf_autofree char *available = rf_size_text((uint64_t)rf_json_integer(pool, "free", 0));
         rf_append(text, "pool %s: %s, %s free of %s\n", or_dash(rf_json_string(pool, "path")),
-                  json_is_true(json_object_get(pool, "active")) ? "active" : "inactive", available, size);
+                  rf_json_true(pool, "active") ? "active" : "inactive", available, size);
     }
     if (!network)
         rf_append(text, "%s\n", or_dash(rf_json_string(status, "libvirt")));

@@ -125,7 +125,7 @@ void rf_upkeep_plan_add(const rf_node_model *model, const json_t *facts, rf_plan
     if (settings || exporter)
         add(plan, &rf_step_exporter, model, LANE_EXPORTER, has_digest(exporter, settings),
             settings ? "Serve Prometheus metrics" : "Stop serving Prometheus metrics");
-    if (json_is_true(json_object_get(known, "custom_rules")))
+    if (rf_json_true(known, "custom_rules"))
         add(plan, &rf_step_custom_rules, model, LANE_CUSTOM_RULES, true,
             "Check the custom firewall rules in " RF_RULESETS_DIR);
     if ((rf_protected_may_change(model->profile) || json_object_get(known, "protected")) &&

@@ -9,11 +9,6 @@
 #include "postinstall/office/enforce.h"
 #include "postinstall/secrets/secret.h"
 
-static bool flag(const json_t *entry, const char *key)
-{
-    return json_is_true(json_object_get(entry, key));
-}
-
 /* {USER: the members of the next entry}. A user whom an admin has enabled after the removal stays enabled, and one whom
  * an admin has disabled stays disabled after a return. */
 static json_t *changes_of(const struct rf_node_guest *controller)
@@ -24,10 +19,11 @@ static json_t *changes_of(const struct rf_node_guest *controller)
     json_object_foreach(accounts, user, listed)
     {
         const json_t *entry = json_object_get(entries, user);
-        const bool gone = json_is_false(listed), by_admin = flag(entry, "disabled") && !flag(entry, "by_profile");
-        if (gone != flag(entry, "removed") && entry && !rf_entry_is_live(entry))
+        const bool gone = json_is_false(listed),
+                   by_admin = rf_json_true(entry, "disabled") && !rf_json_true(entry, "by_profile");
+        if (gone != rf_json_true(entry, "removed") && entry && !rf_entry_is_live(entry))
             json_object_set_new(changes, user, json_pack("{s:b}", "removed", gone));
-        else if (gone != flag(entry, "removed"))
+        else if (gone != rf_json_true(entry, "removed"))
             json_object_set_new(changes, user,
                                 json_pack("{s:b,s:b,s:b}", "removed", gone, "disabled", gone || by_admin, "by_profile",
                                           gone && !by_admin));
@@ -58,7 +54,7 @@ static int disable_holders(const struct rf_node_guest *controller, const char *n
     rf_autoerror rf_error *why = NULL;
     rf_autojson json_t *newcomer = rf_controller_find(controller, name, NULL, &why);
     const char *renamed = rf_entry_successor(entries, name);
-    if (!json_is_true(json_object_get(accounts, renamed)) && !flag(json_object_get(entries, renamed), "disabled") &&
+    if (!rf_json_true(accounts, renamed) && !rf_json_true(json_object_get(entries, renamed), "disabled") &&
         rf_revocations_set(controller, renamed, change, err) < 0)
         return -1;
     json_object_set(change, "id", json_object_get(newcomer, "id"));
@@ -74,7 +70,7 @@ static int users_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     json_t *change;
     json_object_foreach(changes, user, change)
     {
-        const bool given_up = flag(change, "removed") && !json_object_get(change, "disabled");
+        const bool given_up = rf_json_true(change, "removed") && !json_object_get(change, "disabled");
         if ((given_up && disable_holders(controller, user, err) < 0) ||
             rf_revocations_set(controller, user, change, err) < 0)
             return -1;
@@ -95,14 +91,14 @@ static char *title_of(const struct rf_node_guest *controller)
     {
         if (!json_object_get(change, "disabled"))
             rf_append(&title,
-                      flag(change, "removed") ? "%sdisable %s unless the profile has the user's new name"
-                                              : "%sreuse the name %s",
+                      rf_json_true(change, "removed") ? "%sdisable %s unless the profile has the user's new name"
+                                                      : "%sreuse the name %s",
                       title ? ", " : "", user);
         else
             rf_append(&title,
-                      flag(change, "removed")    ? "%sdisable %s (no longer in the profile)"
-                      : flag(change, "disabled") ? "%skeep %s disabled (by 'user disable')"
-                                                 : "%senable %s (in the profile again)",
+                      rf_json_true(change, "removed")    ? "%sdisable %s (no longer in the profile)"
+                      : rf_json_true(change, "disabled") ? "%skeep %s disabled (by 'user disable')"
+                                                         : "%senable %s (in the profile again)",
                       title ? ", " : "", user);
     }
     return title;

@@ -131,7 +131,7 @@ static struct meaning meaning_of_part(const char *title, const char *ends)
     rf_autofree char *key = key_of(title, ends);
     struct meaning found = look_up(key, ~0U);
     for (size_t i = 0; !found.roles && i < RF_COUNT(prefixes); i++)
-        if (strncmp(key, prefixes[i], strlen(prefixes[i])) == 0)
+        if (rf_starts_with(key, prefixes[i]))
             found = look_up(key + strlen(prefixes[i]), RF_COLUMNS_STATE);
     for (size_t length = strlen(key); length && isdigit((unsigned char)key[length - 1]);)
         key[--length] = '\0';
@@ -342,7 +342,7 @@ bool rf_columns_numbered(const struct rf_rows *rows)
 {
     for (size_t i = 0; i < json_array_size(rows->named); i++) {
         const json_t *entry = json_array_get(rows->named, i);
-        if (strcmp(rf_json_string(entry, "value"), "name") == 0)
+        if (rf_json_is(entry, "value", "name"))
             return is_number(rf_json_string(entry, "column"));
     }
     return false;

@@ -30,7 +30,7 @@ bool rf_rows_are_ldif(const char *text)
         }
         quoted ^= *at == '"' && !comment;
     }
-    return strncmp(text, LDAPSEARCH, strlen(LDAPSEARCH)) == 0;
+    return rf_starts_with(text, LDAPSEARCH);
 }
 
 static bool is_udm(const char *text)
@@ -128,7 +128,7 @@ int rf_rows_read_ldif(struct rf_rows *rows, char *text, rf_error **err)
 {
     rf_autojson json_t *columns = json_object();
     struct reader reader = {rows, columns, is_udm(text), false, 0};
-    const bool ldapsearch = strncmp(text, LDAPSEARCH, strlen(LDAPSEARCH)) == 0;
+    const bool ldapsearch = rf_starts_with(text, LDAPSEARCH);
     rows->ldif = true;
     for (size_t next = 1, line = 1; *text; line = next)
         if (read_line(&reader, line, unfold(&text, &next, !reader.udm), err) < 0)

@@ -84,7 +84,7 @@ static char *surname_of(const struct rf_rows *rows, const struct rf_record *reco
         return rf_strdup(surname);
     const char *display = cell->text, *comma = strstr(display, ", ");
     const bool or_surname = rows->columns[cell->column].or_surname;
-    if (given && strncmp(display, given, strlen(given)) == 0 && display[strlen(given)] == ' ')
+    if (given && rf_starts_with(display, given) && display[strlen(given)] == ' ')
         return rf_strdup(display + strlen(given) + 1);
     if (given && comma && strcmp(comma + 2, given) == 0)
         return rf_format("%.*s", (int)(comma - display), display);

@@ -98,11 +98,6 @@ static json_t *new_entry(const char *reference, const struct facts *facts)
                      builtin && builtin->privileged, "namesake", namesake, "distribution", facts->distribution);
 }
 
-static bool has(const json_t *entry, const char *flag)
-{
-    return json_is_true(json_object_get(entry, flag));
-}
-
 /* The key of a group that may have no entry of its own in the file; the caller owns it. count_steps() must pass
  * before it is looked up. */
 static json_t *refer(struct rf_user_groups *groups, const char *reference)
@@ -332,7 +327,7 @@ static bool administers_other_domain(const struct rf_user_groups *groups, const 
     const json_t *entry = json_object_get(groups->entries, json_string_value(key));
     rf_autofree char *own = rf_dn_key(rf_rows_value(groups->rows, user, RF_COLUMN_DN) ?: "");
     const char *ours = strstr(own, "\ndc="), *theirs = strstr(json_string_value(key), "\ndc=");
-    return has(entry, "privileged") && ours && theirs && strcmp(ours, theirs) != 0;
+    return rf_json_true(entry, "privileged") && ours && theirs && strcmp(ours, theirs) != 0;
 }
 
 /* The keys of the groups of which the user is a direct member. */
@@ -373,14 +368,14 @@ static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *us
 static void note_group(struct rf_rows *rows, const json_t *entry)
 {
     const char *name = rf_json_string(entry, "name"), *old = rf_json_string(entry, "old");
-    if (has(entry, "distribution"))
+    if (rf_json_true(entry, "distribution"))
         rf_rows_note(rows, 0, "the distribution list %s becomes a group, without the rights of groups that contain it",
                      name);
     if (strcasecmp(name, old) != 0)
         rf_rows_note(rows, 0, "the group %s becomes the built-in group %s", old, name);
-    if (has(entry, "privileged"))
+    if (rf_json_true(entry, "privileged"))
         rf_rows_note(rows, 0, "the members of %s get administrative rights in the domain", name);
-    if (!has(entry, "known") && (has(entry, "system") || builtin_of(name, true, NULL)))
+    if (!rf_json_true(entry, "known") && (rf_json_true(entry, "system") || builtin_of(name, true, NULL)))
         rf_rows_note(rows, 0, "%s may be a built-in group of the old domain; it keeps its rights only in English",
                      name);
     if (rf_json_string(entry, "dn") && !json_object_get(entry, "line"))
@@ -395,7 +390,7 @@ static void reach(struct rf_user_groups *groups, const char *key)
     if (json_object_get(groups->reached, key) || rf_user_groups_is_everyone(name))
         return;
     json_object_set_nocheck(groups->reached, key, json_true());
-    if (has(entry, "namesake")) {
+    if (rf_json_true(entry, "namesake")) {
         rf_rows_note(groups->rows, 0,
                      "the group %s is left out: it only has a built-in group's name; rename it in the file", name);
         return;
@@ -415,12 +410,12 @@ static void add_outer(struct rf_user_groups *groups, const char *key, json_t *ke
     for (size_t i = 0; rf_json_string(entry, "dn") && i < json_array_size(outer); i++) {
         const json_t *parent = json_object_get(groups->entries, json_string_value(json_array_get(outer, i)));
         groups->steps++;
-        if (has(entry, "system") && has(parent, "known") &&
+        if (rf_json_true(entry, "system") && rf_json_true(parent, "known") &&
             !rf_rows_is_any(rf_json_string(parent, "name"), "Users|Guests|Administrators"))
             rf_rows_note(groups->rows, 0, "%s contained %s; that membership is left out",
                          rf_json_string(parent, "name"), rf_json_string(entry, "name"));
-        if ((has(entry, "system") && has(parent, "system")) ||
-            (has(entry, "distribution") && !has(parent, "distribution")))
+        if ((rf_json_true(entry, "system") && rf_json_true(parent, "system")) ||
+            (rf_json_true(entry, "distribution") && !rf_json_true(parent, "distribution")))
             continue;
         json_array_append(keys, json_array_get(outer, i));
         rf_rows_note(groups->rows, 0, "the members of %s become direct members of %s, which contained that group",
@@ -441,7 +436,7 @@ json_t *rf_user_groups_of(struct rf_user_groups *groups, struct rf_record *user,
             continue;
         json_object_set_nocheck(visited, key, json_true());
         add_outer(groups, key, keys);
-        if (has(json_object_get(groups->entries, key), "namesake"))
+        if (rf_json_true(json_object_get(groups->entries, key), "namesake"))
             continue;
         json_t *group = json_object_get(json_object_get(groups->entries, key), "name");
         rf_autofree char *name_key = rf_dn_key(json_string_value(group));
@@ -495,7 +490,7 @@ static void note_strangers(const struct rf_user_groups *groups)
     {
         for (size_t i = 0; *key != '=' && i < json_array_size(parents); i++) {
             const json_t *entry = json_object_get(groups->entries, json_string_value(json_array_get(parents, i)));
-            if (!has(entry, "system"))
+            if (!rf_json_true(entry, "system"))
                 rf_rows_note(groups->rows, (size_t)rf_json_integer(entry, "line", 0),
                              "some members of %s are left out: they are not users or groups of this file",
                              rf_json_string(entry, "name"));
@@ -509,7 +504,7 @@ void rf_user_groups_note_rest(const struct rf_user_groups *groups)
     json_t *entry;
     json_object_foreach(groups->entries, key, entry)
     {
-        if (json_object_get(entry, "line") && !has(entry, "system") && !json_object_get(groups->reached, key))
+        if (json_object_get(entry, "line") && !rf_json_true(entry, "system") && !json_object_get(groups->reached, key))
             rf_rows_note(groups->rows, (size_t)rf_json_integer(entry, "line", 0),
                          "the group %s is left out: it is private, or has no imported member",
                          rf_json_string(entry, "name"));

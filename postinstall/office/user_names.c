@@ -13,11 +13,6 @@
 
 #include <string.h>
 
-static bool flag(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static bool is_same(const json_t *user, const json_t *other)
 {
     return json_equal(json_object_get(user, "id"), json_object_get(other, "id"));
@@ -141,11 +136,11 @@ static int check_new_name(const json_t *entries, const json_t *user, const char 
         return -1;
     rf_autofree char *key = rf_spell_lower(to);
     const json_t *holder = json_object_get(entries, key);
-    if (strcmp(rf_json_string(valid, "name"), to) != 0 || rf_is_system_account(key))
+    if (!rf_json_is(valid, "name", to) || rf_is_system_account(key))
         return rf_fail(err, RF_USAGE, "'%s' has spaces or is a system account of Debian; choose another name", to);
-    if (flag(user, "earlier") && (flag(user, "gone") || strcmp(rf_json_string(user, "key") ?: "", key) != 0))
+    if (rf_json_true(user, "earlier") && (rf_json_true(user, "gone") || !rf_json_is(user, "key", key)))
         return rf_fail(err, RF_USAGE, "the domain has no such user any more; see 'richtfest user list'");
-    if (rf_entry_is_live(holder) && flag(holder, "disabled") && !is_same(holder, user))
+    if (rf_entry_is_live(holder) && rf_json_true(holder, "disabled") && !is_same(holder, user))
         return rf_fail(err, RF_USAGE,
                        "'%s' was disabled and still holds that name; run 'richtfest user retire %s' first", to, to);
     return 0;
@@ -166,7 +161,7 @@ json_t *rf_user_rename(const struct rf_node_guest *controller, const char *name,
         rename_in_domain(controller, entries, user, target, err) < 0)
         return NULL;
     json_t *steps = steps_after_rename(controller, name, to);
-    if (flag(user, "disabled"))
+    if (rf_json_true(user, "disabled"))
         json_array_set_new(steps, 0, json_sprintf("The account stays disabled until 'richtfest user enable %s'.", to));
     return json_pack("{s:s,s:s,s:o}", "name", to, "previous", name, "manual", steps);
 }
@@ -190,8 +185,8 @@ static json_t *find_heir(const struct rf_node_guest *controller, const json_t *e
         rf_fail(err, RF_USAGE,
                 "the files were already handed over; move the folders from-%s from the colleague who has them",
                 rf_json_string(user, "name"));
-    else if (is_same(heir, user) || flag(heir, "disabled") || flag(heir, "expired") || flag(heir, "service") ||
-             flag(entry, "disabled"))
+    else if (is_same(heir, user) || rf_json_true(heir, "disabled") || rf_json_true(heir, "expired") ||
+             rf_json_true(heir, "service") || rf_json_true(entry, "disabled"))
         rf_fail(err, RF_USAGE, "%s cannot take over the files; name a colleague who can log in", name);
     else if (!*(rf_json_string(user, "id") ?: ""))
         rf_fail(err, RF_USAGE, "the account is deleted and its GUID is unknown; leave out --to, and move the files");
@@ -216,11 +211,11 @@ static int check_retirable(const struct rf_node_guest *controller, const json_t 
 {
     const json_t *entry = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
     const bool retired = rf_json_integer(entry, "retired", 0);
-    const char *present = rf_json_string(user, flag(user, "gone") ? "key" : "name");
+    const char *present = rf_json_string(user, rf_json_true(user, "gone") ? "key" : "name");
     rf_autofree char *key = rf_spell_lower(name);
-    const bool holds_name =
-        entry == json_object_get(entries, key) && (flag(user, "gone") || (flag(entry, "disabled") && !retired));
-    if (!flag(user, "earlier") || holds_name || (retired && repeats_pending(controller, entry, heir)))
+    const bool holds_name = entry == json_object_get(entries, key) &&
+                            (rf_json_true(user, "gone") || (rf_json_true(entry, "disabled") && !retired));
+    if (!rf_json_true(user, "earlier") || holds_name || (retired && repeats_pending(controller, entry, heir)))
         return 0;
     return rf_fail(err, RF_USAGE,
                    "the domain has no user '%s'; a former one is %s %s. If you mean that person, use that name", name,
@@ -276,7 +271,7 @@ static int store_retirement(const struct rf_node_guest *controller, const json_t
     rf_entry_change(entries, key, change);
     if (target)
         record_name(entries, user, target, true);
-    else if (flag(user, "gone") && !strchr(key, ':'))
+    else if (rf_json_true(user, "gone") && !strchr(key, ':'))
         rf_entry_move(entries, key, NULL);
     if (rf_revocations_store(controller, read, entries, err) < 0)
         return -1;
@@ -289,7 +284,7 @@ json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name,
     rf_autojson json_t *user = entries ? find(controller, entries, name, err) : NULL;
     if (!user || check_retirable(controller, entries, user, name, heir, err) < 0)
         return NULL;
-    const bool renames = !controller->existing && !flag(user, "gone");
+    const bool renames = !controller->existing && !rf_json_true(user, "gone");
     rf_autojson json_t *colleague = heir ? find_heir(controller, entries, user, heir, err) : NULL;
     rf_autojson json_t *target = renames && (colleague || !heir) ? checked_name(controller, user, NULL, err) : NULL;
     if ((heir && !colleague) || (renames && !target))

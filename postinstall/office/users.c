@@ -55,7 +55,7 @@ static const json_t *entry_of(const json_t *entries, const json_t *user)
 
 static bool is_disabled(const json_t *entry)
 {
-    return json_is_true(json_object_get(entry, "disabled"));
+    return rf_json_true(entry, "disabled");
 }
 
 /* The members refuse such a user even if another tool has enabled the account in the domain. */
@@ -69,7 +69,7 @@ static void mark_disabled(const struct rf_node_guest *controller, json_t *users)
         const char *id = rf_json_string(entry, "id");
         if (is_disabled(entry) && rf_entry_is_live(entry))
             json_object_set(by_id, id && *id ? id : key, entry);
-        if (is_disabled(entry) && rf_entry_is_live(entry) && json_is_true(json_object_get(entry, "by_name")))
+        if (is_disabled(entry) && rf_entry_is_live(entry) && rf_json_true(entry, "by_name"))
             json_object_set(by_id, key, entry);
     }
     for (size_t i = 0; i < json_array_size(users); i++) {
@@ -126,7 +126,7 @@ json_t *rf_users_add(const struct rf_node_guest *controller, const json_t *users
     json_object_update(request, (json_t *)options);
     json_t *reply =
         rf_controller_call(controller, request, RF_CONTROLLER_SECONDS + (unsigned)json_array_size(users), err);
-    if (!json_is_true(json_object_get(options, "service")))
+    if (!rf_json_true(options, "service"))
         add_portal(reply, controller);
     return reply;
 }
@@ -146,7 +146,7 @@ static json_t *result_of(const json_t *user)
 static json_t *login_result(const json_t *user)
 {
     json_t *result = result_of(user);
-    if (json_is_true(json_object_get(user, "expired")))
+    if (rf_json_true(user, "expired"))
         json_object_set_new(result, "note", json_string("the account has expired, so the user cannot log in"));
     return result;
 }
@@ -235,7 +235,7 @@ json_t *rf_user_reset(const struct rf_node_guest *controller, const char *name, 
     if (!user || rf_revocations_set(controller, rf_json_string(user, "key"), change, err) < 0)
         return NULL;
     json_t *result = login_result(user);
-    if (json_is_true(json_object_get(user, "must_change")))
+    if (rf_json_true(user, "must_change"))
         add_portal(result, controller);
     return result;
 }

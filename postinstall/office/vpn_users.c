@@ -51,7 +51,7 @@ static const char *state_of(const json_t *accounts, const char *user)
         const json_t *account = json_array_get(accounts, i);
         if (strcasecmp(rf_json_string(account, "name") ?: "", user) != 0)
             continue;
-        if (!json_is_true(json_object_get(account, "disabled")) && !json_is_true(json_object_get(account, "expired")))
+        if (!rf_json_true(account, "disabled") && !rf_json_true(account, "expired"))
             return "active";
         state = "disabled";
     }
@@ -90,8 +90,8 @@ void rf_vpn_users_check(const rf_node_model *model, rf_users_source *source, tim
             json_object_set_new(users, user, json_string(state_of(accounts, user)));
     }
     rf_autojson json_t *record = json_pack("{s:I,s:o}", "time", (json_int_t)now, "users", users);
-    rf_autofree char *path = rf_node_path(model, RECORD), *text = rf_json_text(record);
-    rf_write_file(path, text, strlen(text), 0600, NULL); /* a full disk has its own alert */
+    rf_autofree char *path = rf_node_path(model, RECORD);
+    rf_json_save(path, record, NULL); /* a full disk has its own alert */
 }
 
 bool rf_vpn_users_due(const rf_node_model *model, time_t now)

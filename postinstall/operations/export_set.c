@@ -46,7 +46,7 @@ static int empty_pending(const char *directory, const char *name, rf_error **err
     if (!entries)
         return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", pending);
     for (const struct dirent *entry; (entry = readdir(entries));)
-        if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0 && move_out(pending, directory, entry->d_name, err) < 0)
+        if (rf_starts_with(entry->d_name, prefix) && move_out(pending, directory, entry->d_name, err) < 0)
             return -1;
     if (rf_directory_flush(directory, err) < 0)
         return -1;

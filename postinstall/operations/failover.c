@@ -73,7 +73,7 @@ static struct rf_series series_of_copy(const struct rf_node_guest *guest, const 
 {
     struct rf_series series = rf_series_of(guest->node, guest);
     const char *lineage = rf_json_string(point, "lineage");
-    if (lineage && !rf_ha_same(lineage, series.lineage.id)) {
+    if (lineage && !rf_same(lineage, series.lineage.id)) {
         series.lineage = rf_lineage_named(lineage);
         series.lineage.fork = rf_fork_of(point);
     }
@@ -145,7 +145,7 @@ static const struct rf_cluster_member *silent_host(const struct rf_node_guest *g
 {
     const rf_cluster *cluster = guest->node->cluster;
     const json_t *entry = rf_cluster_guest(cluster, guest->asked->name);
-    const bool here = rf_ha_same(rf_json_string(entry, "node"), cluster->self->id);
+    const bool here = rf_same(rf_json_string(entry, "node"), cluster->self->id);
     const struct rf_cluster_member *host = rf_cluster_member(cluster, rf_json_string(entry, here ? "stale" : "node"));
     return host && host != cluster->self && !rf_rpc_result(answers, host->id) ? host : NULL;
 }
@@ -161,15 +161,15 @@ static int check_placement(const struct rf_node_guest *guest, const struct rf_fa
     rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
     if (json_object_get(entry, "ha"))
         return rf_fail(err, RF_BAD_MACHINE, "%s is highly available; Pacemaker fails it over", name);
-    if (target && !rf_ha_same(target, self) && target_may_run)
+    if (target && !rf_same(target, self) && target_may_run)
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s was being moved to %s and may be running there; run 'richtfest cluster sync' there", name,
                        target);
-    const bool reachable = rf_ha_same(host, self) || (host && rf_rpc_result(answers, host));
+    const bool reachable = rf_same(host, self) || (host && rf_rpc_result(answers, host));
     if (rf_cluster_guest_pool(cluster, name) && reachable && !json_object_get(entry, "lost"))
         return rf_fail(err, RF_BAD_MACHINE, "%s, the host of %s, is running; 'richtfest guest move' moves the guest",
                        host, name);
-    if (rf_ha_same(host, self) && !rf_cluster_guest_pool(cluster, name) && rf_exists(disk))
+    if (rf_same(host, self) && !rf_cluster_guest_pool(cluster, name) && rf_exists(disk))
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s is on this node already; to replace it with the copy, first save what you need of its "
                        "disks, then run 'richtfest guest delete %s "
@@ -196,7 +196,7 @@ static int check_own_guests(const struct rf_node_guest *guest, const json_t *ans
     {
         if (strcmp(name, guest->asked->name) != 0 &&
             (json_object_get(entry, "standby") || json_object_get(entry, "pool")) &&
-            rf_ha_same(rf_json_string(entry, "node"), cluster->self->id))
+            rf_same(rf_json_string(entry, "node"), cluster->self->id))
             return rf_fail(err, RF_BAD_MACHINE,
                            "this node has booted alone and also hosts %s; if that has not failed over meanwhile, run "
                            "'richtfest cluster confirm' first",
@@ -260,9 +260,9 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
 static bool is_next_standby(const struct rf_node_guest *guest, const char *node)
 {
     const json_t *entry = rf_cluster_guest(guest->node->cluster, guest->asked->name);
-    if (rf_ha_same(node, rf_json_string(entry, "node")) || rf_ha_same(node, rf_json_string(entry, "stale")))
+    if (rf_same(node, rf_json_string(entry, "node")) || rf_same(node, rf_json_string(entry, "stale")))
         return false;
-    return rf_ha_same(node, rf_json_string(entry, "standby") ?: guest->asked->replicate.to);
+    return rf_same(node, rf_json_string(entry, "standby") ?: guest->asked->replicate.to);
 }
 
 /* A former standby has its copy until it learns that the next one has a newer one. */
@@ -281,7 +281,7 @@ static int check_other_copies(const struct failover *failover, rf_runner *runner
                 "cannot ask the standby %s, which may have a newer copy of %s; start it, or add --" RF_DISCARD_NEWER,
                 node, failover->name);
         const struct rf_version theirs = rf_version_of(other), ours = rf_version_of(failover->point);
-        const bool same_disk = rf_ha_same(rf_json_string(other, "lineage"), lineage);
+        const bool same_disk = rf_same(rf_json_string(other, "lineage"), lineage);
         if (!json_object_get(other, "damaged") &&
             (same_disk ? rf_version_newer(theirs, ours) : theirs.time > ours.time))
             return rf_fail(err, RF_BAD_MACHINE,
@@ -300,8 +300,8 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
                        "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup", text);
     }
     const json_t *entry = rf_cluster_guest(failover->model->cluster, failover->name);
-    const bool resumed = json_object_get(entry, "stale") &&
-                         rf_ha_same(rf_json_string(entry, "node"), failover->model->cluster->self->id);
+    const bool resumed =
+        json_object_get(entry, "stale") && rf_same(rf_json_string(entry, "node"), failover->model->cluster->self->id);
     if (!failover->options->discard_newer && rf_copy_modified(failover->model, failover->point))
         return rf_fail(err, RF_BAD_MACHINE,
                        "the copy of %s was repaired or modified after its transfer, and may lack writes that a backup "
@@ -335,7 +335,7 @@ static void eject_missing_media(const xmlNode *devices)
     for (xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
         xmlNode *source = rf_xml_child(disk, "source");
         rf_autofree char *device = rf_xml_attribute(disk, "device"), *file = rf_xml_attribute(source, "file");
-        if (rf_ha_same(device, "cdrom") && file && !rf_exists(file)) {
+        if (rf_same(device, "cdrom") && file && !rf_exists(file)) {
             xmlUnlinkNode(source);
             xmlFreeNode(source);
         }
@@ -354,7 +354,7 @@ static int read_domain(struct failover *failover, rf_error **err)
         return -1;
     const xmlNode *root = rf_xml_root(failover->domain);
     rf_autofree char *name = (char *)xmlNodeGetContent(rf_xml_child(root, "name"));
-    if (!rf_ha_same(name, failover->name))
+    if (!rf_same(name, failover->name))
         return rf_fail(err, RF_BAD_MACHINE, "%s does not define %s", path, failover->name);
     eject_missing_media(rf_xml_child(root, "devices"));
     return 0;
@@ -367,7 +367,7 @@ static int call_move_target(const struct rf_node_guest *guest, const struct rf_m
     rf_autojson json_t *owned = args;
     json_t *intent = json_object_get(rf_cluster_guest(guest->node->cluster, own->name), "move");
     const struct rf_move move = {own->model, own->env, .name = own->name, .cluster = own->cluster, .journal = intent};
-    if (!intent || rf_ha_same(rf_json_string(intent, "to"), own->cluster->self->id))
+    if (!intent || rf_same(rf_json_string(intent, "to"), own->cluster->self->id))
         return 0;
     return rf_move_call(&move, verb, RF_STEAL(owned), 0, ret_result, err);
 }
@@ -396,7 +396,7 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     const rf_cluster *cluster = failover->model->cluster;
     const struct rf_cluster_member *off = silent_host(failover->guest, failover->options->answers);
     const char *host = rf_cluster_placement(cluster, failover->name);
-    const char *former = failover->pool || rf_ha_same(host, cluster->self->id) ? NULL : host;
+    const char *former = failover->pool || rf_same(host, cluster->self->id) ? NULL : host;
     /* First, because an image that a move has left here would pass for the guest's disk once it is placed here. */
     if (end_move(failover, err) < 0 || rf_move_forget(failover->move, err) < 0 ||
         (failover->pool ? rf_owner_release(failover->model->libvirt, failover->name, err)

@@ -321,10 +321,7 @@ char *rf_guest_kept_disks(const rf_node_model *model, const char *name)
 {
     rf_autofree char *pattern = rf_format("%s" KEPT_INFIX "*.qcow2", name);
     rf_autojson json_t *paths = rf_pool_files(model->root, pattern);
-    char *text = NULL;
-    for (size_t i = 0; i < json_array_size(paths); i++)
-        rf_append(&text, "%s%s", text ? "\n" : "", json_string_value(json_array_get(paths, i)));
-    return text;
+    return rf_json_join(paths, "\n");
 }
 
 /* A larger disk alone is of no use: the guest's partition and file system are as they were. */
@@ -489,7 +486,7 @@ int rf_guest_delete(const rf_node_model *model, const char *name, rf_error **err
         free(disk);
         disk = rf_strdup(own);
     }
-    if (disk && strcmp(disk, own) != 0 && strncmp(disk, pool, strlen(pool)) != 0)
+    if (disk && strcmp(disk, own) != 0 && !rf_starts_with(disk, pool))
         return rf_fail(err, RF_FAILED, "the disk of %s is not in the pool (%s); nothing was removed", name, disk);
     if (disk && strcmp(disk, own) != 0)
         return rf_fail(err, RF_FAILED, "%s uses %s, which may be another guest's disk; nothing was removed", name,

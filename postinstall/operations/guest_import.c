@@ -112,7 +112,7 @@ static int check_order(const char *const *files, rf_error **err)
     rf_autofree char *prefix = rf_path_beside(files[0], "disk");
     for (size_t i = 1; files[i]; i++) {
         char *end = NULL;
-        const bool own = strncmp(files[i], prefix, strlen(prefix)) == 0;
+        const bool own = rf_starts_with(files[i], prefix);
         const size_t number = own ? strtoul(files[i] + strlen(prefix), &end, 10) : 0;
         if (number && strcmp(end, ".qcow2") == 0 && number != i + 1)
             return rf_fail(err, RF_FAILED, "%s is named as disk %zu; give the disks in their order, or rename it",
@@ -120,7 +120,7 @@ static int check_order(const char *const *files, rf_error **err)
     }
     for (size_t boot = 1; files[boot]; boot++) {
         rf_autofree char *data = rf_path_beside(files[boot], "disk");
-        if (strncmp(files[0], data, strlen(data)) == 0 && strstr(files[0] + strlen(data), ".qcow2") &&
+        if (rf_starts_with(files[0], data) && strstr(files[0] + strlen(data), ".qcow2") &&
             atoi(files[0] + strlen(data)) > 1)
             return rf_fail(err, RF_FAILED, "%s is a data disk; name the boot disk %s first", files[0], files[boot]);
     }

@@ -213,8 +213,7 @@ static int install(struct rf_step_env *env, const struct rf_guest_upgrade *upgra
 static int not_upgraded(const struct rf_guest_upgrade *upgrade, enum rf_code code, const rf_error *cause,
                         rf_error **err)
 {
-    rf_autofree char *why = rf_error_text(cause);
-    return rf_fail(err, code, "%s was not upgraded: %s", upgrade->guest->asked->name, why);
+    return rf_fail_from(err, code, cause, "%s was not upgraded", upgrade->guest->asked->name);
 }
 
 int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, char **ret_caveat, rf_error **err)

@@ -19,7 +19,7 @@ static bool was_left_behind(const char *path, const char *name)
     bool found = false;
     for (size_t i = 0; !found && i < RF_COUNT(causes); i++) {
         rf_autofree char *prefix = rf_format("%s.before-%s-", name, causes[i]);
-        found = strncmp(file_name(path), prefix, strlen(prefix)) == 0;
+        found = rf_starts_with(file_name(path), prefix);
     }
     return found;
 }

@@ -68,8 +68,8 @@ static int reach(const struct rf_pool *asked, const json_t *pool, rf_error **err
     rf_autofree char *path = login_path(asked->name, asked->shared);
     rf_autojson json_t *login = asked->user ? rf_json_load(path, LOGIN_MAX, NULL) : NULL;
     const char *password = rf_json_string(login, "password");
-    if (asked->user && (!password || strcmp(rf_pool_text(login, "user"), asked->user) != 0 ||
-                        strcmp(rf_pool_text(login, "server"), rf_pool_text(pool, "server")) != 0))
+    if (asked->user && (!password || !rf_json_is(login, "user", asked->user) ||
+                        !rf_json_is(login, "server", rf_json_field(pool, "server"))))
         return rf_fail(err, RF_FAILED, "no password of %s is stored for this server; run 'richtfest pool login %s'",
                        asked->user, asked->name);
     return rf_pool_ops_of(pool)->remote->connect(pool, password, err);
@@ -124,9 +124,10 @@ static int refuse_own_pool(const json_t *pool, const char *found, rf_error **err
     json_object_foreach(pools, name, facts)
     {
         rf_autojson json_t *other = rf_pool_load("", name);
-        if (*found && strcmp(name, rf_pool_text(pool, "name")) != 0 && strcmp(found, rf_pool_text(other, "token")) == 0)
+        if (*found && strcmp(name, rf_json_field(pool, "name")) != 0 &&
+            strcmp(found, rf_json_field(other, "token")) == 0)
             return rf_fail(err, RF_FAILED, "the storage on %s is this node's pool %s; give each pool its own",
-                           rf_pool_text(pool, "server"), name);
+                           rf_json_field(pool, "server"), name);
     }
     return 0;
 }
@@ -135,27 +136,27 @@ static int refuse_own_pool(const json_t *pool, const char *found, rf_error **err
 static int take_ownership(json_t *pool, const json_t *known, bool adopt, bool consent, rf_error **err)
 {
     const struct rf_remote_ops *ops = rf_pool_ops_of(pool)->remote;
-    rf_autofree char *path = record_path(rf_pool_text(pool, "name"), "token"), *pending = rf_read_line(path);
+    rf_autofree char *path = record_path(rf_json_field(pool, "name"), "token"), *pending = rf_read_line(path);
     rf_autofree char *found = ops->token(pool, err);
     char fresh[RF_UUID_TEXT];
     if (!found)
-        return rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
+        return rf_wrap(err, "cannot reach %s", rf_json_field(pool, "server"));
     if (refuse_own_pool(pool, found, err) < 0)
         return -1;
     json_object_set_new(pool, "token",
-                        json_string(pending && strcmp(pending, found) == 0 ? pending : rf_pool_text(known, "token")));
+                        json_string(pending && strcmp(pending, found) == 0 ? pending : rf_json_field(known, "token")));
     if (*found ? !adopt : known != NULL)
         return rf_pool_check_token(pool, found, err);
     rf_uuid_random(fresh);
     json_object_set_new(pool, "token", json_string(fresh));
-    return store(rf_pool_text(pool, "name"), "token", fresh, err) < 0 ? -1 : ops->mark(pool, found, consent, err);
+    return store(rf_json_field(pool, "name"), "token", fresh, err) < 0 ? -1 : ops->mark(pool, found, consent, err);
 }
 
 /* All members derive the same token. A member that is new to the pool must not create it again if it had guests. */
 static int share_ownership(json_t *pool, const json_t *known, bool adopt, bool consent, rf_error **err)
 {
     const struct rf_remote_ops *ops = rf_pool_ops_of(pool)->remote;
-    const char *name = rf_pool_text(pool, "name");
+    const char *name = rf_json_field(pool, "name");
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     rf_autofree char *purpose = rf_format("pool %s", name);
     rf_autofree char *token = cluster ? rf_cluster_secret(cluster, purpose, err) : NULL;
@@ -164,7 +165,7 @@ static int share_ownership(json_t *pool, const json_t *known, bool adopt, bool c
     json_object_set_new(pool, "token", json_stringn(token, RF_UUID_TEXT - 1)); /* as long as any other */
     rf_autofree char *found = ops->token(pool, err);
     if (!found)
-        return rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
+        return rf_wrap(err, "cannot reach %s", rf_json_field(pool, "server"));
     if (refuse_own_pool(pool, found, err) < 0)
         return -1;
     if (*found ? !adopt : known != NULL)
@@ -262,7 +263,7 @@ void rf_pool_connect_steps(const rf_profile *profile, const json_t *facts, rf_pl
         const struct rf_pool *asked = &profile->storage.pools[i];
         const json_t *known = json_object_get(facts, asked->name);
         rf_autofree char *id = rf_format("pool/%s", asked->name), *source = rf_pool_source(asked);
-        const bool available = json_is_true(json_object_get(known, "available"));
+        const bool available = rf_json_true(known, "available");
         if (rf_pool_is_local(asked))
             continue;
         rf_autofree char *ceph = rf_pool_is_own_ceph(asked) ? add_ceph(profile, asked, available, plan) : NULL;

@@ -64,7 +64,7 @@ static size_t disk_of(const struct job *job)
 
 static bool flag(const struct job *job, const char *key)
 {
-    return json_is_true(json_object_get(job->journal, key));
+    return rf_json_true(job->journal, key);
 }
 
 /* Takes `journal` over. */
@@ -397,8 +397,7 @@ static int admit(struct rf_step_env *env, struct job *job, rf_error **err)
         check_space(env, job, &why) == 0 && choose_mode(env, job, &why) == 0 &&
         rf_damage_check_if_suspect(job->guest->node, env->runner, job->name, &why) == 0)
         return 1;
-    rf_autofree char *text = rf_error_text(why);
-    return rf_fail(err, RF_BAD_MACHINE, "cannot move %s to pool %s: %s", job->name, job->request->pool, text);
+    return rf_fail_from(err, RF_BAD_MACHINE, why, "cannot move %s to pool %s", job->name, job->request->pool);
 }
 
 int rf_pool_move(const rf_node_model *model, struct rf_step_env *env, const struct rf_move_request *request,

@@ -174,7 +174,7 @@ static int refuse_former_host(const struct rf_backup *backup, const struct rf_no
 
 static bool resumes(const json_t *record, const char *snapshot)
 {
-    return strcmp(rf_json_string(record, "snapshot") ?: "", snapshot) == 0;
+    return rf_json_is(record, "snapshot", snapshot);
 }
 
 /* The record of this restore, once nothing speaks against it. The caller owns it. */
@@ -249,11 +249,11 @@ static void conclude_failure(const struct rf_node_guest *guest, const char *at, 
     if (record && !rf_exists(image)) {
         json_object_del(former, "next");
         rf_operation_save(guest->node, name, former, NULL);
-        if (!at && !former && !strstr(cause ?: "", RF_OTHER_BACKUP))
+        if (!at && !former && !(err && rf_error_has(*err, RF_ERROR_UNUSABLE)))
             rf_missed_note_failure(guest);
     } else if (record && cause && !rf_operation_scheduled(record)) {
         rf_autoerror rf_error *first = RF_STEAL(*err);
-        advice = strstr(cause, RF_OTHER_BACKUP)
+        advice = rf_error_has(first, RF_ERROR_UNUSABLE)
                      ? rf_format("to use or back up %s as it is, run 'richtfest guest abandon %s'", name, name)
                      : rf_operation_advice(name, record);
         rf_fail(err, rf_error_code(first), "%s; %s", cause, advice);

@@ -107,9 +107,9 @@ static char *return_to_copy(const struct rf_node_guest *guest, const char *stand
  * overwrite. The record of a lost guest may be gone with its host. */
 static bool counts(const struct rf_node_guest *guest, const char *lineage, const char *incoming, bool intact)
 {
-    if (rf_ha_same(lineage, rf_lineage_of(guest).id))
+    if (rf_same(lineage, rf_lineage_of(guest).id))
         return !intact;
-    return lineage && (rf_guest_placement(guest) == RF_GUEST_LOST || rf_ha_same(lineage, incoming));
+    return lineage && (rf_guest_placement(guest) == RF_GUEST_LOST || rf_same(lineage, incoming));
 }
 
 /* Deleting a guest erases the record of its standby, and a new standby has no copy at first. Any member may then have a
@@ -121,12 +121,12 @@ static const char *silent_standby(const struct rf_node_guest *guest, json_t *cop
     json_t *point;
     json_object_foreach(copies, node, point)
     {
-        if (json_is_null(point) && rf_ha_same(node, standby))
+        if (json_is_null(point) && rf_same(node, standby))
             return node;
         if (json_is_null(point))
             silent = node;
         else
-            located |= standby ? rf_ha_same(node, standby) : rf_guest_placement(guest) == RF_GUEST_LOST;
+            located |= standby ? rf_same(node, standby) : rf_guest_placement(guest) == RF_GUEST_LOST;
     }
     return incoming && !located ? silent : NULL;
 }
@@ -136,7 +136,7 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
 {
     const char *name = guest->asked->name, *incoming = supersession->lineage, *node, *holder = NULL;
     const bool intact = rf_guest_has_disks_of(runner, guest, NULL);
-    if (intact && (!incoming || rf_ha_same(incoming, rf_lineage_of(guest).id)))
+    if (intact && (!incoming || rf_same(incoming, rf_lineage_of(guest).id)))
         return NULL;
     rf_autojson json_t *copies = rf_copies_locate(guest, runner, NULL);
     const char *silent = silent_standby(guest, copies, incoming);

@@ -14,7 +14,7 @@ static json_t *pin_named(const rf_node_model *model, const char *name)
     rf_autojson json_t *artefacts = rf_artefacts_known(model->root); /* only `apply` has them in its model */
     for (size_t i = 0; i < json_array_size(artefacts); i++) {
         const json_t *artefact = json_array_get(artefacts, i);
-        if (strcmp(rf_json_string(artefact, "name") ?: "", name) == 0)
+        if (rf_json_is(artefact, "name", name))
             return json_pack("{s:s,s:s,s:s,s:O*}", "url", rf_json_string(artefact, "url"), "sha256",
                              rf_json_string(artefact, "sha256"), "version", rf_json_string(artefact, "version"),
                              "mirrors", json_object_get(artefact, "mirrors"));

@@ -106,7 +106,7 @@ static int exec_ended(rf_agent *agent, json_int_t pid, struct rf_agent_result *r
         rf_agent_call(agent, "guest-exec-status", json_pack("{s:I}", "pid", pid), COMMAND_SECONDS, err);
     if (!status)
         return -1;
-    if (!json_is_true(json_object_get(status, "exited")))
+    if (!rf_json_true(status, "exited"))
         return 0;
     json_int_t on_signal = 128 + rf_json_integer(status, "signal", 0);
     *ret_result = (struct rf_agent_result){.status = (int)rf_json_integer(status, "exitcode", on_signal),

@@ -2,6 +2,7 @@
 #include "postinstall/replication/copy.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/guest/damage.h"
@@ -68,7 +69,7 @@ int rf_point_check(const json_t *point, const char *name, rf_error **err)
     if (format > RF_COPY_FORMAT)
         return rf_fail(err, RF_FAILED, "the copy of %s has format %lld; upgrade Richtfest on the standby", name,
                        format);
-    bool valid = format == RF_COPY_FORMAT && rf_ha_same(rf_json_string(point, "guest"), name) &&
+    bool valid = format == RF_COPY_FORMAT && rf_same(rf_json_string(point, "guest"), name) &&
                  is_uuid(rf_json_string(point, "id")) && is_uuid(rf_json_string(point, "lineage")) &&
                  rf_point_disks(point) >= 1 && rf_point_disks(point) <= RF_GUEST_DISKS_MAX;
     for (size_t i = 0; valid && i < rf_point_disks(point); i++) {
@@ -163,10 +164,8 @@ static json_int_t tree_size(const char *path)
     if (lstat(path, &status) < 0 || !S_ISDIR(status.st_mode))
         return rf_exists(path) ? status.st_size + 1 : 0;
     json_int_t total = 0;
-    rf_autodir DIR *entries = opendir(path);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *child = rf_format("%s/%s", path, entry->d_name);
-        total += entry->d_name[0] == '.' ? 0 : tree_size(child);
+    for (rf_autolisting entry = rf_list_directory(path); rf_listing_next(&entry);) {
+        total += entry.name[0] == '.' ? 0 : tree_size(entry.path);
     }
     return total;
 }
@@ -206,7 +205,7 @@ bool rf_copy_unusable(const rf_node_model *model, const char *name, const json_t
     rf_autofree char *definition = path_in(model, name, RF_COPY_CURRENT, "record/" RF_RECORD_DOMAIN);
     const json_t *move = json_object_get(rf_cluster_guest(model->cluster, name), "move");
     return !point || ((rf_copy_modified(model, point) || !rf_exists(definition)) &&
-                      !rf_copy_transferring(model, name) && !rf_ha_same(rf_json_string(move, "kind"), "increment"));
+                      !rf_copy_transferring(model, name) && !rf_same(rf_json_string(move, "kind"), "increment"));
 }
 
 int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err)
@@ -219,10 +218,8 @@ int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf
         rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_NEXT, i);
         json_object_set_new(kept, disk, json_true());
     }
-    rf_autodir DIR *entries = opendir(next);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *path = rf_format("%s/%s", next, entry->d_name);
-        if (entry->d_name[0] != '.' && !json_object_get(kept, path) && rf_remove_tree(path, err) < 0)
+    for (rf_autolisting entry = rf_list_directory(next); rf_listing_next(&entry);) {
+        if (entry.name[0] != '.' && !json_object_get(kept, entry.path) && rf_remove_tree(entry.path, err) < 0)
             return -1;
     }
     return 0;
@@ -248,8 +245,8 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
 
 struct rf_fork rf_copy_fork_for(const json_t *point, struct rf_lineage lineage)
 {
-    const bool other = json_is_true(json_object_get(point, "guessed")) ||
-                       (*lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id));
+    const bool other =
+        rf_json_true(point, "guessed") || (*lineage.id && !rf_same(rf_json_string(point, "lineage"), lineage.id));
     return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
 }
 
@@ -294,10 +291,9 @@ json_t *rf_copy_names_in(const rf_node_model *model, const char *directory)
 {
     json_t *names = json_object();
     rf_autofree char *path = rf_node_path(model, "%s", directory);
-    rf_autodir DIR *entries = opendir(path);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));)
-        if (entry->d_name[0] != '.')
-            json_object_setn_new(names, entry->d_name, strcspn(entry->d_name, "."), json_true());
+    for (rf_autolisting entry = rf_list_directory(path); rf_listing_next(&entry);)
+        if (entry.name[0] != '.')
+            json_object_setn_new(names, entry.name, strcspn(entry.name, "."), json_true());
     return names;
 }
 

@@ -74,7 +74,7 @@ static int schedule(const rf_node_model *model, struct rf_step_env *env, const c
 static bool superseded(const struct rf_node_guest *guest, const json_t *point)
 {
     return rf_node_require_images(guest->node, guest->asked->name, NULL) == 0 &&
-           (!point || rf_ha_same(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
+           (!point || rf_same(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
 }
 
 bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *point)
@@ -85,9 +85,9 @@ bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *
         return true;
     /* Only the host releases its standby. If it is down, the copy is the newest data, whatever the profile says now. */
     const char *self = model->cluster->self->id;
-    if (point && rf_ha_same(rf_json_string(entry, "standby"), self) && !rf_ha_same(rf_json_string(entry, "node"), self))
+    if (point && rf_same(rf_json_string(entry, "standby"), self) && !rf_same(rf_json_string(entry, "node"), self))
         return true;
-    if (point && rf_ha_same(rf_json_string(entry, "node"), self) && !json_object_get(entry, "ha") &&
+    if (point && rf_same(rf_json_string(entry, "node"), self) && !json_object_get(entry, "ha") &&
         rf_node_require_images(model, name, NULL) < 0)
         return true;
     if (guest && !entry) /* deleted, but about to be created again, and empty */
@@ -116,7 +116,7 @@ static bool is_replaced(const rf_node_model *model, rf_runner *runner, const cha
     const rf_cluster *cluster = model->cluster;
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     const char *standby = rf_copy_recorded_standby(cluster, name) ?: guest ? rf_copy_standby(guest) : NULL;
-    if (rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
+    if (rf_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_complete(model, runner, name);
     if (standby)
         return rf_copy_replaced_on(cluster, runner, standby, point, rf_copy_fork_for(point, *present));
@@ -176,7 +176,7 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
     rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "standby");
     rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "node", cluster->self->id);
     if (!rf_copy_recorded_standby(cluster, name) || replicates(model, name) ||
-        !rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
+        !rf_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return 0;
     const bool here = rf_placement_of(model, name) == RF_GUEST_HERE;
     if (rf_placement_of(model, name) != RF_GUEST_HA && !has_all_data(model, env->runner, name))
@@ -195,7 +195,7 @@ static bool has_retired(const rf_node_model *model, const char *name, const char
     rf_autofree char *disk = rf_node_image_path(model, name, 0);
     const bool moving = rf_move_has_journal(&(struct rf_move){.model = model, .name = name}, RF_MOVE_SOURCE);
     return !rf_cluster_member(model->cluster, former) ||
-           (rf_ha_same(former, model->cluster->self->id) && !rf_image_reachable(disk) && !moving &&
+           (rf_same(former, model->cluster->self->id) && !rf_image_reachable(disk) && !moving &&
             !rf_pool_unmounted(model->root) && !rf_location_pooled(model->root, name));
 }
 
@@ -221,8 +221,7 @@ static int acknowledge_failover(const rf_node_model *model, struct rf_step_env *
 static int acknowledge_deletion(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
     const char *former = rf_json_string(rf_stale_deleted(model->cluster), name);
-    if (!former ||
-        !(has_retired(model, name, former) || rf_ha_same(rf_cluster_placement(model->cluster, name), former)))
+    if (!former || !(has_retired(model, name, former) || rf_same(rf_cluster_placement(model->cluster, name), former)))
         return 0;
     return clear_former(model->cluster, env->runner, RF_ARGV("settings", RF_CLUSTER_STALE, name), former, err);
 }
@@ -274,7 +273,7 @@ static bool as_recorded(const struct rf_node_guest *guest)
 {
     const char *wanted = rf_copy_standby(guest),
                *recorded = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
-    return wanted == recorded || rf_ha_same(wanted, recorded);
+    return wanted == recorded || rf_same(wanted, recorded);
 }
 
 static enum rf_probe announce_probe(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -317,7 +316,7 @@ void rf_replication_plan_add(const rf_node_model *model, rf_plan *plan)
         step->lane = guest->lane;
         step->independent = true;
         step->done = as_recorded(guest);
-        if (recorded && !step->done && !rf_ha_same(recorded, guest->host))
+        if (recorded && !step->done && !rf_same(recorded, guest->host))
             step->destroys = rf_format("the copy of %s on %s", name, recorded);
     }
 }

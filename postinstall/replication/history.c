@@ -31,8 +31,8 @@ json_t *rf_history_load(const struct rf_node_guest *guest)
 {
     rf_autofree char *path = history_path(guest->node, guest->asked->name);
     rf_autojson json_t *history = rf_json_load(path, HISTORY_MAX, NULL);
-    const bool current = rf_ha_same(rf_json_string(history, "role"), role_name(guest)) &&
-                         rf_ha_same(rf_json_string(history, "peer"), rf_copy_peer(guest));
+    const bool current = rf_same(rf_json_string(history, "role"), role_name(guest)) &&
+                         rf_same(rf_json_string(history, "peer"), rf_copy_peer(guest));
     return current ? RF_STEAL(history) : json_object();
 }
 
@@ -42,8 +42,7 @@ static int save(const struct rf_node_guest *guest, json_t *history, rf_error **e
     rf_autofree char *path = history_path(guest->node, guest->asked->name);
     json_object_update_missing_new(history, json_pack("{s:s,s:s?,s:I}", "role", role_name(guest), "peer",
                                                       rf_copy_peer(guest), "since", (json_int_t)time(NULL)));
-    rf_autofree char *text = rf_json_text(history);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, history, err);
 }
 
 int rf_history_ensure(const struct rf_node_guest *guest, rf_error **err)
@@ -115,5 +114,5 @@ bool rf_history_has_sent(const struct rf_node_guest *guest, struct rf_lineage li
 {
     rf_autojson json_t *history = rf_history_load(guest);
     const json_t *sent = json_object_get(json_object_get(history, "success"), "point");
-    return rf_ha_same(rf_json_string(sent, "lineage"), lineage.id) && !rf_fork_later(lineage.fork, rf_fork_of(sent));
+    return rf_same(rf_json_string(sent, "lineage"), lineage.id) && !rf_fork_later(lineage.fork, rf_fork_of(sent));
 }

@@ -16,7 +16,7 @@ static json_t *ask(const rf_cluster *cluster, rf_runner *runner, const char *nod
 {
     const struct rf_cluster_member *member = rf_cluster_member(cluster, node);
     rf_autojson json_t *args = json_pack("{s:s}", "guest", name);
-    const struct rf_rpc_call call = {verb, args, rf_ha_same(verb, RF_COPY_SOURCE_VERB) ? SOURCE_SECONDS : CALL_SECONDS};
+    const struct rf_rpc_call call = {verb, args, rf_same(verb, RF_COPY_SOURCE_VERB) ? SOURCE_SECONDS : CALL_SECONDS};
     json_t *result = NULL;
     return member && rf_rpc(cluster, runner, member, &call, &result, NULL) == 0 ? result : NULL;
 }
@@ -66,7 +66,7 @@ json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, c
 
 static bool same_lineage(const json_t *one, const json_t *other)
 {
-    return rf_ha_same(rf_json_string(one, "lineage"), rf_json_string(other, "lineage"));
+    return rf_same(rf_json_string(one, "lineage"), rf_json_string(other, "lineage"));
 }
 
 bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const char *node, const json_t *point,
@@ -92,8 +92,8 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
 {
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name, *standby = rf_copy_recorded_standby(cluster, name);
-    const bool is_standby = rf_ha_same(standby ?: guest->asked->replicate.to, node);
-    const bool former_host = rf_ha_same(rf_json_string(rf_cluster_guest(cluster, name), "stale"), node);
+    const bool is_standby = rf_same(standby ?: guest->asked->replicate.to, node);
+    const bool former_host = rf_same(rf_json_string(rf_cluster_guest(cluster, name), "stale"), node);
     if (!rf_cluster_member(cluster, node))
         return false;
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, name);
@@ -102,8 +102,8 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
         return false;
     rf_autojson json_t *source = ask(cluster, runner, guest->host, RF_COPY_SOURCE_VERB, name);
     if (!source)
-        return !rf_ha_same(standby, node) && point;
-    const bool intact = json_object_get(source, "lineage"), copied = json_is_true(json_object_get(source, "copied"));
+        return !rf_same(standby, node) && point;
+    const bool intact = json_object_get(source, "lineage"), copied = rf_json_true(source, "copied");
     if (!point) /* a silent node may also be a former standby, which keeps its copy until the next has one */
         return is_standby ? !intact || (!former_host && !copied) : !intact && !copied;
     return !same_lineage(point, source) || rf_version_left_behind(rf_version_of(point), rf_fork_of(source));
@@ -130,7 +130,7 @@ int rf_copies_check_removal(const rf_node_model *model, rf_runner *runner, const
     json_t *guests = json_object_get(model->cluster->shared, "guests");
     json_object_foreach(answer ? held : guests, name, value)
     {
-        if (!rf_node_guest_named(model, name) && (answer || rf_ha_same(rf_json_string(value, "standby"), node)))
+        if (!rf_node_guest_named(model, name) && (answer || rf_same(rf_json_string(value, "standby"), node)))
             return refuse_removal(node, name, "which has left the profile", err);
     }
     return 0;
@@ -147,7 +147,7 @@ void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name;
     if (rf_copy_role(guest) != RF_COPY_STANDBY || rf_copy_transferring(model, name) ||
-        !rf_ha_same(rf_copy_recorded_standby(model->cluster, name), model->cluster->self->id))
+        !rf_same(rf_copy_recorded_standby(model->cluster, name), model->cluster->self->id))
         return;
     rf_autojson json_t *point = rf_copy_point(model, name, NULL);
     if (rf_copy_unusable(model, name, point) && rf_pool_there(model, NULL) == 0)

@@ -17,7 +17,7 @@ int rf_target_adopt_copy(struct rf_move *move, const json_t *args, json_t **ret_
 {
     rf_autolock struct rf_lock lock = {0};
     (void)ret_result;
-    if (!rf_ha_same(rf_json_string(args, "id"), rf_move_text(move, "id")) || !move->journal ||
+    if (!rf_same(rf_json_string(args, "id"), rf_move_text(move, "id")) || !move->journal ||
         rf_move_flag(move, "arrived"))
         return rf_fail(err, RF_FAILED, "this move of %s is not prepared", move->name);
     if (rf_copy_lock(move->model, move->name, RF_COPY_POINT, true, &lock, err) < 0)
@@ -25,7 +25,7 @@ int rf_target_adopt_copy(struct rf_move *move, const json_t *args, json_t **ret_
     rf_autojson json_t *point = rf_copy_point(move->model, move->name, err);
     if (!point)
         return -1;
-    if (!rf_ha_same(rf_json_string(point, "id"), rf_json_string(args, "point")) || rf_copy_modified(move->model, point))
+    if (!rf_same(rf_json_string(point, "id"), rf_json_string(args, "point")) || rf_copy_modified(move->model, point))
         return rf_fail(err, RF_FAILED, "the copy of %s lacks the last increment", move->name);
     rf_autofree char *bitmap = rf_point_bitmap(point), *pool = rf_node_path(move->model, RF_POOL_DIR);
     for (size_t i = 0; i < rf_point_disks(point); i++) {
@@ -103,7 +103,7 @@ static int swap_roles(const struct rf_move *move, const char *host, rf_error **e
 {
     const char *from = rf_move_text(move, "from");
     rf_autojson json_t *patch = json_pack("{s:{s:{s:s}}}", "guests", move->name, "standby", from);
-    if (rf_ha_same(host, from) || !rf_move_intended(move))
+    if (rf_same(host, from) || !rf_move_intended(move))
         return 0;
     return rf_cluster_update(move->cluster, move->env->runner,
                              &(struct rf_cluster_update){.patch = patch, .minority = true}, err);

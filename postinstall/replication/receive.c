@@ -43,7 +43,7 @@ const struct rf_node_guest *rf_receive_admit(const rf_node_model *model, const c
     if (!guest)
         rf_fail(err, RF_BAD_MACHINE,
                 "the profile has no usable guest of that name; run 'richtfest apply --node' there");
-    else if (!rf_ha_same(host, caller))
+    else if (!rf_same(host, caller))
         rf_fail(err, RF_BAD_MACHINE, "%s is not placed on %s, so its disks there are stale", name, caller);
     else if (rf_copy_role(guest) != RF_COPY_STANDBY)
         rf_fail(err, RF_BAD_MACHINE, "this node is not the standby of %s", name);
@@ -54,7 +54,7 @@ const struct rf_node_guest *rf_receive_admit(const rf_node_model *model, const c
 
 static bool replaces(const json_t *request)
 {
-    return json_is_true(json_object_get(request, "replace"));
+    return rf_json_true(request, "replace");
 }
 
 /* A copy that cannot be read may be of a newer release, and is as worth keeping as that of another disk. */
@@ -73,7 +73,7 @@ static int usable_point(const struct rf_node_guest *guest, const json_t *request
         return rf_fail(err, RF_BAD_MACHINE, "%s; 'richtfest guest replicate %s --replace-copy' overwrites it", text,
                        name);
     rf_autofree char *date = rf_date_text(rf_version_of(point).time);
-    if (point && !rf_ha_same(rf_json_string(point, "lineage"), lineage))
+    if (point && !rf_same(rf_json_string(point, "lineage"), lineage))
         return rf_fail(
             err, RF_BAD_MACHINE,
             "the copy from %s is of another disk of %s and is kept; to return to it, delete the new guest and run "
@@ -181,7 +181,7 @@ static int prepare_disks(struct receiver *receiver, struct rf_step_env *env, rf_
     if (rf_copy_lock(receiver->model, receiver->name, RF_COPY_POINT, true, &lock, err) < 0 ||
         usable_point(receiver->guest, begin, rf_json_string(begin, "lineage"), &current, err) < 0)
         return -1;
-    if (receiver->incremental && !(rf_ha_same(rf_json_string(current, "id"), rf_json_string(begin, "base")) &&
+    if (receiver->incremental && !(rf_same(rf_json_string(current, "id"), rf_json_string(begin, "base")) &&
                                    json_equal(json_object_get(current, "disks"), json_object_get(begin, "disks"))))
         return rf_fail(err, RF_FAILED, "the increment does not fit the copy of %s; try again", receiver->name);
     const size_t count = rf_point_disks(begin);
@@ -350,7 +350,7 @@ static int switch_point(void *job, struct rf_step_env *env, rf_error **err)
     rf_autocluster rf_cluster *cluster = rf_cluster_load(receiver->model->root, err);
     if (!cluster)
         return -1;
-    if (!rf_ha_same(rf_cluster_placement(cluster, receiver->name), receiver->guest->host))
+    if (!rf_same(rf_cluster_placement(cluster, receiver->name), receiver->guest->host))
         return rf_fail(err, RF_FAILED, "%s has left %s during the transfer", receiver->name, receiver->guest->host);
     struct rf_lineage sent = rf_lineage_named(rf_json_string(receiver->begin, "lineage"));
     sent.fork = rf_fork_of(receiver->begin);

@@ -2,6 +2,7 @@
 #include "postinstall/replication/role.h"
 
 #include "base/core/json.h"
+#include "base/core/memory.h"
 #include "profiles/schema/patterns_cluster.h"
 
 #include <string.h>
@@ -23,7 +24,7 @@ const char *rf_copy_standby(const struct rf_node_guest *guest)
                                      rf_profile_home(profile, guest->asked)};
     for (size_t i = 0; i < RF_COUNT(preferred) + profile->cluster.nodes_count; i++) {
         const char *id = i < RF_COUNT(preferred) ? preferred[i] : profile->cluster.nodes[i - RF_COUNT(preferred)].id;
-        if (id && rf_profile_cluster_node(profile, id) && !rf_ha_same(id, guest->host))
+        if (id && rf_profile_cluster_node(profile, id) && !rf_same(id, guest->host))
             return id;
     }
     return NULL;
@@ -32,9 +33,9 @@ const char *rf_copy_standby(const struct rf_node_guest *guest)
 enum rf_copy_role rf_copy_role(const struct rf_node_guest *guest)
 {
     const char *standby = rf_copy_standby(guest), *self = guest->node->profile->node.id;
-    if (standby && rf_ha_same(guest->host, self))
+    if (standby && rf_same(guest->host, self))
         return RF_COPY_SOURCE;
-    return rf_ha_same(standby, self) ? RF_COPY_STANDBY : RF_COPY_NONE;
+    return rf_same(standby, self) ? RF_COPY_STANDBY : RF_COPY_NONE;
 }
 
 const char *rf_copy_peer(const struct rf_node_guest *guest)

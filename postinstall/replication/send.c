@@ -82,7 +82,7 @@ static int bitmap_usable(const struct rf_node_guest *guest, rf_runner *runner, c
     for (size_t i = 0; i < disks.count; i++) {
         rf_autojson json_t *bitmaps =
             rf_backup_bitmaps(runner, guest->node->libvirt, guest->asked->name, disks.items[i].path, err);
-        if (!json_is_true(json_object_get(bitmaps, bitmap)))
+        if (!rf_json_true(bitmaps, bitmap))
             return bitmaps ? 0 : -1;
     }
     return 1;
@@ -127,7 +127,7 @@ static int record_standby(const struct sender *sender, rf_runner *runner, rf_err
     const rf_cluster *cluster = sender->guest->node->cluster;
     rf_autojson json_t *patch = json_pack("{s:{s:{s:s}}}", "guests", sender->name, "standby", sender->standby);
     rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", sender->name, "node", cluster->self->id);
-    if (rf_ha_same(rf_copy_recorded_standby(cluster, sender->name), sender->standby))
+    if (rf_same(rf_copy_recorded_standby(cluster, sender->name), sender->standby))
         return 0;
     return rf_cluster_update(cluster, runner, &(struct rf_cluster_update){.patch = patch, .expect = expect}, err);
 }

@@ -91,7 +91,7 @@ static bool uses_disk(const json_t *definition, const char *path)
     const xmlNode *devices = document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
     for (const xmlNode *device = devices ? devices->children : NULL; device; device = device->next) {
         rf_autofree char *file = rf_disk_source_image(rf_xml_child(device, "source"));
-        if (rf_ha_same(file, path))
+        if (rf_same(file, path))
             return true;
     }
     return false;
@@ -221,14 +221,13 @@ static bool is_stale(const struct rf_move *move)
     const rf_cluster *cluster = move->cluster;
     const json_t *entry = rf_cluster_guest(cluster, move->name);
     const char *host = rf_json_string(entry, "node"), *self = cluster->self->id;
-    if (rf_ha_same(host, self) || json_object_get(entry, "ha") ||
-        rf_ha_same(rf_json_string(json_object_get(entry, "move"), "to"), self) ||
+    if (rf_same(host, self) || json_object_get(entry, "ha") ||
+        rf_same(rf_json_string(json_object_get(entry, "move"), "to"), self) ||
         rf_move_has_journal(move, RF_MOVE_TARGET) || rf_move_has_journal(move, RF_MOVE_SOURCE))
         return false;
     rf_autofree char *shared = rf_owner_binding(move->name); /* those disks are the new host's, and only released */
-    return rf_ha_same(rf_json_string(rf_stale_deleted(cluster), move->name), self) ||
-           (host &&
-            ((json_object_get(entry, "standby") && !shared) || rf_ha_same(rf_json_string(entry, "stale"), self)));
+    return rf_same(rf_json_string(rf_stale_deleted(cluster), move->name), self) ||
+           (host && ((json_object_get(entry, "standby") && !shared) || rf_same(rf_json_string(entry, "stale"), self)));
 }
 
 static bool has_any_image(const rf_node_model *model, const char *name)
@@ -247,7 +246,7 @@ int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const c
     rf_autojson json_t *unfinished = rf_claim_interrupted(model, name);
     rf_automove struct rf_move move = {.model = model, .env = env, .name = name};
     if ((!unfinished && !has_any_image(model, name)) ||
-        rf_ha_same(rf_cluster_placement(model->cluster, name), model->cluster->self->id))
+        rf_same(rf_cluster_placement(model->cluster, name), model->cluster->self->id))
         return 0;
     const int opened = rf_move_open(&move, false, err); /* a move also leaves a disk on a node that is not the host */
     if (opened <= 0 || !is_stale(&move))

@@ -35,11 +35,6 @@ static void add_problem(json_t *problems, enum effect effect, const char *name, 
                                               message, "fails", effect == FAILS));
 }
 
-static bool is_true(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 /* One that was removed or replaced cannot report the loss of its copy. */
 static bool has_standby(const struct rf_node_guest *guest)
 {
@@ -53,7 +48,7 @@ static json_t *guest_status(const struct rf_node_guest *guest, const json_t *poi
     const char *name = guest->asked->name;
     const bool source = rf_copy_role(guest) == RF_COPY_SOURCE, running = rf_copy_transferring(guest->node, name);
     rf_autojson json_t *history = rf_history_load(guest), *success = json_copy(json_object_get(history, "success"));
-    const bool lost = source ? is_true(history, "lost") || (success && !has_standby(guest))
+    const bool lost = source ? rf_json_true(history, "lost") || (success && !has_standby(guest))
                              : success && rf_copy_unusable(guest->node, name, point);
     const json_int_t taken = lost ? 0 : rf_json_integer(source ? success : point, "time", 0);
     const json_int_t waited = now - (taken ?: rf_json_integer(history, "since", now));
@@ -76,15 +71,15 @@ static void judge(const json_t *status, json_t *problems)
 {
     const char *name = rf_json_string(status, "name"), *standby = rf_json_string(status, "standby");
     rf_autofree char *date = rf_date_text(rf_json_integer(status, "time", 0));
-    if (is_true(status, "lost"))
+    if (rf_json_true(status, "lost"))
         add_problem(
             problems, FAILS, name, "/lost",
             "the copy of %s on %s has vanished or was modified; do not fail over until the next transfer has ended",
             name, standby);
-    else if (is_true(status, "overdue") && json_object_get(status, "time"))
+    else if (rf_json_true(status, "overdue") && json_object_get(status, "time"))
         add_problem(problems, FAILS, name, "/age",
                     "the copy of %s on %s is from %s; a failover would lose all later writes", name, standby, date);
-    else if (is_true(status, "overdue"))
+    else if (rf_json_true(status, "overdue"))
         add_problem(problems, FAILS, name, "/age", "%s has no copy on %s yet, so it cannot fail over", name, standby);
     if (rf_json_integer(status, "failures", 0) >= FAILURES_FOR_ALERT)
         add_problem(problems, WARNS, name, "",
@@ -96,10 +91,7 @@ static void judge(const json_t *status, json_t *problems)
 static char *joined(json_t *paths)
 {
     rf_autojson json_t *owned = paths;
-    char *text = NULL;
-    for (size_t i = 0; i < json_array_size(owned); i++)
-        rf_append(&text, "%s%s", i ? ", " : "", json_string_value(json_array_get(owned, i)));
-    return text;
+    return rf_json_join(owned, ", ");
 }
 
 /* "" unless a live restore was still filling one of the images. */
@@ -122,7 +114,7 @@ static void add_unretired(const rf_node_model *model, const char *name, json_t *
     const char *former = rf_json_string(entry, "stale") ?: rf_json_string(rf_stale_deleted(model->cluster), name);
     const char *self = model->cluster->self->id;
     rf_autofree char *disk = rf_node_image_path(model, name, 0);
-    if (rf_ha_same(former, self) && !rf_ha_same(rf_json_string(entry, "node"), self) && rf_image_reachable(disk))
+    if (rf_same(former, self) && !rf_same(rf_json_string(entry, "node"), self) && rf_image_reachable(disk))
         add_problem(problems, FAILS, name, "/former",
                     "%s has failed over, but its disks on this node are not put aside and may have later writes; "
                     "'sudo richtfest cluster sync' shows the cause",
@@ -159,7 +151,7 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
     add_kept_disks(guest->node, name, problems);
     rf_autojson json_t *point = rf_copy_point(guest->node, name, NULL);
     const struct rf_lineage lineage = rf_lineage_of(guest);
-    if (point && *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id))
+    if (point && *lineage.id && !rf_same(rf_json_string(point, "lineage"), lineage.id))
         add_problem(problems, FAILS, name, "/lineage",
                     "%s has another disk now, and this node keeps the copy of its former one; see " RF_DOCS
                     "/how-to/replication.md to return to that copy or to overwrite it",
@@ -234,9 +226,9 @@ static void append_guest(char **text, const json_t *guest)
     if (json_object_get(guest, "time"))
         rf_append(text, "copy of %s (%s old)", date, age);
     else
-        rf_append(text, rf_ha_same(rf_json_string(guest, "role"), "source") ? "no copy confirmed yet" : "no copy yet");
-    rf_append(text, "%s%s\n", is_true(guest, "overdue") ? ", OVERDUE" : "",
-              is_true(guest, "running") ? ", transfer running" : "");
+        rf_append(text, rf_same(rf_json_string(guest, "role"), "source") ? "no copy confirmed yet" : "no copy yet");
+    rf_append(text, "%s%s\n", rf_json_true(guest, "overdue") ? ", OVERDUE" : "",
+              rf_json_true(guest, "running") ? ", transfer running" : "");
     if (failure)
         rf_append(text, "    FAILED %s: %s\n", failed, rf_json_string(failure, "message"));
 }

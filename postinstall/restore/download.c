@@ -25,6 +25,7 @@
 #include <sys/param.h>
 
 #define SEGMENT_FILES "--include=/[0-9][0-9][0-9][0-9][0-9]/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]"
+#define OTHER_BACKUP "choose another backup with --at"
 #define FAILED_FILE "ignoring error for /"
 
 enum { WATCH_MS = 250, HOLE_SEGMENTS = 256 };
@@ -95,10 +96,11 @@ static int unreadable(struct download *self, const char *what, rf_error **err)
     if (!snapshots)
         return rf_wrap(err, "cannot read %s", what);
     rf_survey_note_damage(self->backup->model, NULL);
-    return rf_fail(err, RF_FAILED,
-                   "cannot read %s: the backup is damaged or incomplete; " RF_OTHER_BACKUP ", and see " RF_DOCS
-                   "/how-to/backup.md#repair-a-repository",
-                   what);
+    rf_fail(err, RF_FAILED,
+            "cannot read %s: the backup is damaged or incomplete; " OTHER_BACKUP ", and see " RF_DOCS
+            "/how-to/backup.md#repair-a-repository",
+            what);
+    return rf_error_mark(err, RF_ERROR_UNUSABLE);
 }
 
 static bool has_lost(const char *directory, const char *name)
@@ -118,8 +120,10 @@ static int open_backup(struct download *self, rf_error **err)
         return -1;
     if (has_lost(directory, RF_MANIFEST_NAME))
         return unreadable(self, RF_MANIFEST_NAME, err);
-    if (rf_stored_open(RF_STEAL(directory), &self->stored, err) < 0)
-        return rf_wrap(err, "cannot open backup %.8s; " RF_OTHER_BACKUP, self->snapshot);
+    if (rf_stored_open(RF_STEAL(directory), &self->stored, err) < 0) {
+        rf_wrap(err, "cannot open backup %.8s; " OTHER_BACKUP, self->snapshot);
+        return rf_error_mark(err, RF_ERROR_UNUSABLE);
+    }
     if (check_fit(self->guest, self->stored.manifest, err) < 0)
         return -1;
     return rf_records_copy(from, to, NULL) < 0 || !rf_exists(settled) ? unreadable(self, "the guest's state", err) : 0;

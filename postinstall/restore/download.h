@@ -5,8 +5,6 @@
 #include "postinstall/backup/context.h"
 #include "postinstall/backup/manifest.h"
 
-#define RF_OTHER_BACKUP "choose another backup with --at" /* in the errors that a repetition would meet again */
-
 /* Writes and flushes a qcow2 file for each disk (rf_partial_image), and copies `files` into `stage`. Returns the number
  * of disks. Fails before anything is written if the backup does not fit the guest, or the pool with `spare` bytes
  * to spare. A complete download resumes an interrupted one. For a live restore, the images only refer to the backup

@@ -297,8 +297,7 @@ static void publish(const rf_pull *pull)
         if (pull->rate >= 1 && !json_object_get(restore->status, "problem"))
             json_object_set_new(restore->status, "seconds_left", json_integer((json_int_t)(queued / pull->rate)));
     }
-    rf_autofree char *text = rf_json_text(progress);
-    rf_write_file(RF_LIVE_PROGRESS, text, strlen(text), 0600, NULL);
+    rf_json_save(RF_LIVE_PROGRESS, progress, NULL);
 }
 
 bool rf_pull_round(rf_pull *pull)

@@ -3,11 +3,11 @@
 
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/listing.h"
 #include "base/run/argv.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <sched.h>
 #include <string.h>
 
@@ -142,11 +142,9 @@ bool rf_test_network_exists(const char *name)
 json_t *rf_test_network_list(const char *suffix)
 {
     rf_autofree char *pattern = rf_format(NAMED "%s", "*", suffix);
-    RF_CLEANUP(globfree) glob_t found = {0};
     json_t *names = json_array();
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++)
-        json_array_append_new(names, json_string(strrchr(found.gl_pathv[i], '/') + 1));
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);)
+        json_array_append_new(names, json_string(found.name));
     return names;
 }
 

@@ -2,10 +2,10 @@
 #include "postinstall/secrets/handed_over.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 
-#include <dirent.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -20,12 +20,11 @@ static bool belongs_to(const char *name, const char *wanted)
 static void add_below(json_t *names, const char *root, const char *prefix, const char *wanted)
 {
     rf_autofree char *directory = rf_format("%s" RF_STATE_HANDOVER "/%s", root, prefix);
-    rf_autodir DIR *entries = opendir(directory);
-    for (struct dirent *entry; entries && (entry = readdir(entries));) {
-        const char *suffix = strrchr(entry->d_name, '.');
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        const char *suffix = strrchr(entry.name, '.');
         if (!suffix || strcmp(suffix, SUFFIX) != 0)
             continue;
-        rf_autofree char *name = rf_format("%s%.*s", prefix, (int)(suffix - entry->d_name), entry->d_name);
+        rf_autofree char *name = rf_format("%s%.*s", prefix, (int)(suffix - entry.name), entry.name);
         if (belongs_to(name, wanted))
             json_array_append_new(names, json_string(name));
     }

@@ -167,16 +167,6 @@ bool rf_secret_for_people(const struct rf_node_guest *guest)
     return found;
 }
 
-static bool holds(const json_t *list, const char *key)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *known = json_string_value(json_array_get(list, i));
-        if (known && strcmp(known, key) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* Before its first boot the guest needs a key with its certificate; later ones come by its recipe's `configure`. */
 static bool needs_tls(const struct rf_node_guest *guest, const json_t *pending)
 {
@@ -195,8 +185,7 @@ static bool wanted(const struct rf_secret *secrets, size_t count, const char *ma
 /* By its key, or by its mark. */
 static bool of_member(const char *text)
 {
-    return strncmp(text, RF_SECRET_SERVICE, strlen(RF_SECRET_SERVICE)) == 0 ||
-           strncmp(text, RF_SECRET_JOIN, strlen(RF_SECRET_JOIN)) == 0;
+    return rf_starts_with(text, RF_SECRET_SERVICE) || rf_starts_with(text, RF_SECRET_JOIN);
 }
 
 /* Of one of several accounts, as "user.anna" is. */
@@ -261,7 +250,7 @@ static enum rf_probe secret_probe(struct rf_step_env *env, const void *arg, rf_e
     size_t count;
     struct rf_secret *secrets = rf_secret_list(guest, &count);
     for (size_t i = 0; i < count; i++)
-        done = done && holds(generated, secrets[i].mark);
+        done = done && rf_json_contains(generated, secrets[i].mark);
     rf_autojson json_t *rest = fresh(guest, secrets, count, generated);
     done = done && json_array_size(rest) == json_array_size(generated);
     rf_secrets_free(secrets, count);
@@ -271,7 +260,7 @@ static enum rf_probe secret_probe(struct rf_step_env *env, const void *arg, rf_e
 static void generate(const struct rf_secret *secret, bool settled, json_t *pending, json_t *kept, json_t *generated)
 {
     json_t *place = secret->keep ? kept : pending;
-    if (holds(generated, secret->mark))
+    if (rf_json_contains(generated, secret->mark))
         return;
     if (settled && strstr(secret->mark, ROTATED))
         json_object_del(place, secret->key);

@@ -30,7 +30,7 @@ int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
     {
         /* A lost node may have moved its guest here before the cluster recorded that. */
-        const bool listed = strcmp(rf_pool_text(entry, "pool"), pool) == 0 || json_object_get(entry, "lost");
+        const bool listed = rf_json_is(entry, "pool", pool) || json_object_get(entry, "lost");
         for (size_t i = 0; (listed || !rf_sharing_is_hosted(cluster, name)) && i < RF_GUEST_DISKS_MAX; i++) {
             rf_autofree char *path = rf_pool_image("", pool, name, i);
             rf_autojson json_t *file = json_string(path);
@@ -68,7 +68,7 @@ int rf_sharing_require_files(const rf_node_model *model, const char *pool, rf_er
     json_t *entry;
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
     {
-        if (strcmp(rf_pool_text(entry, "pool"), pool) == 0 &&
+        if (rf_json_is(entry, "pool", pool) &&
             (require_files(pool, name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0))
             return -1;
     }
@@ -98,7 +98,7 @@ int rf_sharing_ask_members(const rf_cluster *cluster, const char *pool, json_t *
         if (!json_is_array(rf_rpc_result(answers, id)))
             return rf_fail(err, RF_FAILED,
                            "nothing is deleted until node %s reports which images it uses, or is removed: %s", id,
-                           rf_pool_text(answer, "error"));
+                           rf_json_field(answer, "error"));
         remove_all(orphans, rf_rpc_result(answers, id));
     }
     return 0;
@@ -106,7 +106,7 @@ int rf_sharing_ask_members(const rf_cluster *cluster, const char *pool, json_t *
 
 int rf_verb_pool_used(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
-    const char *pool = rf_pool_text(request->args, "pool");
+    const char *pool = rf_json_field(request->args, "pool");
     const json_t *images = json_object_get(request->args, "images");
     rf_autojson json_t *record = rf_pool_load("", pool), *unused = json_array();
     rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, 0);

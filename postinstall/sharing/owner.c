@@ -45,12 +45,12 @@ static const char *image_at(const json_t *record, size_t index)
 static bool is_in_pool(const json_t *pool, const char *guest, size_t index, const char *image)
 {
     const struct rf_volume_ops *volumes = rf_pool_ops_of(pool)->volumes;
-    rf_autofree char *file = rf_pool_image("", rf_pool_text(pool, "name"), guest, index);
+    rf_autofree char *file = rf_pool_image("", rf_json_field(pool, "name"), guest, index);
     if (!volumes)
         return strcmp(image, file) == 0;
     rf_autofree char *directory = volumes->directory(pool), *prefix = rf_pool_volume_prefix(pool);
     rf_autofree char *start = rf_format("%s/%s", directory, prefix);
-    return strncmp(image, start, strlen(start)) == 0 && !strpbrk(image + strlen(start), "/@ \n");
+    return rf_starts_with(image, start) && !strpbrk(image + strlen(start), "/@ \n");
 }
 
 static bool is_valid(const json_t *pool, const char *guest, const json_t *record)
@@ -93,8 +93,8 @@ json_t *rf_owner_load_complete(const char *pool, const char *guest, rf_error **e
 /* `images` may be NULL. */
 static json_t *own_record(const json_t *pool, json_t *images)
 {
-    return json_pack("{s:i,s:s,s:s,s:O*}", "format", FORMAT, "token", rf_pool_text(pool, "token"), "node",
-                     rf_pool_text(pool, "node"), "images", images);
+    return json_pack("{s:i,s:s,s:s,s:O*}", "format", FORMAT, "token", rf_json_field(pool, "token"), "node",
+                     rf_json_field(pool, "node"), "images", images);
 }
 
 static int store(const json_t *pool, const char *guest, json_t *images, rf_error **err)
@@ -131,7 +131,7 @@ static int refuse_taken(const json_t *record, const char *guest, rf_error **err)
         err, RF_FAILED,
         "node %s has taken over the disks of %s; run 'richtfest cluster sync', and if that fails, see " RF_DOCS
         "/reference/operations.md#shared-pools",
-        rf_pool_text(record, "node"), guest);
+        rf_json_field(record, "node"), guest);
 }
 
 int rf_owner_refuse_other(const char *name, const char *guest, rf_error **err)
@@ -143,7 +143,7 @@ int rf_owner_refuse_other(const char *name, const char *guest, rf_error **err)
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster)
         return -1;
-    return rf_cluster_member(cluster, rf_pool_text(record, "node")) ? refuse_taken(record, guest, err) : 0;
+    return rf_cluster_member(cluster, rf_json_field(record, "node")) ? refuse_taken(record, guest, err) : 0;
 }
 
 bool rf_owner_may_be_other(const char *name, const char *guest)
@@ -217,7 +217,7 @@ int rf_owner_withdraw(const char *guest, rf_error **err)
 
 static int explain_missing(const json_t *pool, const char *image, rf_error **err)
 {
-    if (!rf_pool_available("", rf_pool_text(pool, "name")) || rf_exists(image))
+    if (!rf_pool_available("", rf_json_field(pool, "name")) || rf_exists(image))
         return -1;
     return rf_wrap(err, "a disk is missing (put it back, or see " RF_DOCS "/how-to/pools.md#without-an-owner-record)");
 }
@@ -286,7 +286,7 @@ static void ask_to_yield(const json_t *pool, const char *guest, const json_t *re
         return;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", NULL);
-    const struct rf_cluster_member *former = cluster ? rf_cluster_member(cluster, rf_pool_text(record, "node")) : NULL;
+    const struct rf_cluster_member *former = cluster ? rf_cluster_member(cluster, rf_json_field(record, "node")) : NULL;
     rf_autojson json_t *args = json_pack("{s:s}", "guest", guest);
     if (former && !rf_stack_node_down(runner, former->id))
         rf_rpc(cluster, runner, former, &(struct rf_rpc_call){RF_YIELD_VERB, args, YIELD_SECONDS}, NULL, NULL);
@@ -294,7 +294,7 @@ static void ask_to_yield(const json_t *pool, const char *guest, const json_t *re
 
 int rf_verb_pool_yield(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
-    const char *guest = rf_pool_text(request->args, "guest");
+    const char *guest = rf_json_field(request->args, "guest");
     rf_autofree char *name = rf_cluster_guest(request->cluster, guest) ? rf_owner_binding(guest) : NULL;
     (void)ret_result;
     if (!name || rf_domain_process(guest))

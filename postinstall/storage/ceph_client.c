@@ -6,18 +6,18 @@
 
 bool rf_ceph_is_own(const json_t *pool)
 {
-    return json_is_true(json_object_get(pool, "own"));
+    return rf_json_true(pool, "own");
 }
 
 char *rf_ceph_file(const json_t *pool, const char *suffix)
 {
     if (rf_ceph_is_own(pool))
         return rf_format("/etc/ceph/ceph.%s", suffix);
-    return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_pool_text(pool, "name"), suffix);
+    return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_json_field(pool, "name"), suffix);
 }
 
-#define CLIENT(pool, configuration) "--conf", configuration, "--id", rf_pool_text(pool, "user")
-#define IN_POOL(pool, configuration) RF_ARGV(CLIENT(pool, configuration), "--pool", rf_pool_text(pool, "ceph_pool"))
+#define CLIENT(pool, configuration) "--conf", configuration, "--id", rf_json_field(pool, "user")
+#define IN_POOL(pool, configuration) RF_ARGV(CLIENT(pool, configuration), "--pool", rf_json_field(pool, "ceph_pool"))
 
 int rf_ceph_change(const json_t *pool, const char *const *words, const char *input, rf_error **err)
 {

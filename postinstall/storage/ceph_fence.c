@@ -14,7 +14,7 @@
 
 static char *index_object(const json_t *pool, const char *which)
 {
-    return rf_format("%s.%s", rf_pool_text(pool, "prefix"), which);
+    return rf_format("%s.%s", rf_json_field(pool, "prefix"), which);
 }
 
 /* {VOLUME: {WORD: true}} */
@@ -38,7 +38,7 @@ json_t *rf_ceph_assigned(const json_t *pool, rf_error **err)
     const char *volume;
     json_object_foreach(index, volume, nodes)
     {
-        if (json_object_size(nodes) == 1 && json_object_get(nodes, rf_pool_text(pool, "node")))
+        if (json_object_size(nodes) == 1 && json_object_get(nodes, rf_json_field(pool, "node")))
             json_object_set(own, volume, json_true());
     }
     return own;
@@ -54,7 +54,7 @@ static int set_key(const json_t *pool, const char *which, const char *volume, co
 
 int rf_ceph_assign(const json_t *pool, const char *volume, bool here, rf_error **err)
 {
-    const char *self = rf_pool_text(pool, "node"), *node;
+    const char *self = rf_json_field(pool, "node"), *node;
     rf_autojson json_t *index = read_index(pool, NODES, err);
     json_t *nodes = json_object_get(index, volume), *value;
     if (!index || (here && !json_object_get(nodes, self) && set_key(pool, NODES, volume, self, true, err) < 0))

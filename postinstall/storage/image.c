@@ -66,7 +66,7 @@ static char *linked_device(const json_t *pool, const char *path)
     rf_autofree char *prefix = rf_pool_volume_prefix(pool), *start = device_of(pool, prefix);
     rf_autofree char *pattern = rf_format("%s*", start);
     RF_CLEANUP(globfree) glob_t devices = {0};
-    if (strncmp(target, start, strlen(start)) == 0)
+    if (rf_starts_with(target, start))
         return rf_strdup(target);
     glob(pattern, 0, NULL, &devices); /* an admin may have used another name of the device */
     for (size_t i = 0; i < devices.gl_pathc; i++)
@@ -95,7 +95,7 @@ bool rf_image_inactive(const char *path)
 /* {DEVICE: the number of its links} */
 static json_t *count_links(const json_t *pool, rf_error **err)
 {
-    rf_autofree char *directory = rf_pool_directory("", rf_pool_text(pool, "name"));
+    rf_autofree char *directory = rf_pool_directory("", rf_json_field(pool, "name"));
     rf_autodir DIR *entries = opendir(directory);
     if (!entries) {
         rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", directory);
@@ -134,7 +134,7 @@ int rf_pool_remove_volume(const json_t *pool, const char *device, rf_error **err
         if (strcmp(json_string_value(json_array_get(volumes, i)), volume) == 0 &&
             rf_pool_ops_of(pool)->volumes->remove(pool, volume, err) < 0)
             return rf_wrap(err, "cannot delete %s", device);
-    rf_pool_changed(rf_pool_text(pool, "name"));
+    rf_pool_changed(rf_json_field(pool, "name"));
     return volumes ? 0 : -1;
 }
 
@@ -204,7 +204,7 @@ int rf_image_allocate(const char *path, uint64_t bound, uint64_t zeroed, rf_erro
     const struct rf_volume_ops *ops = rf_pool_ops_of(pool)->volumes;
     if (!ops)
         return 0;
-    const char *name = rf_pool_text(pool, "name");
+    const char *name = rf_json_field(pool, "name");
     rf_autofree char *volume = new_volume_name(pool, path), *device = device_of(pool, volume);
     rf_autofree char *directory = rf_pool_directory("", name);
     if (rf_image_remove(path, err) < 0)
@@ -233,7 +233,7 @@ static int make_room(const char *path, uint64_t bound, rf_error **err)
         return 0;
     if (rf_pool_ops_of(pool)->volumes->grow(pool, strrchr(device, '/') + 1, volume_mebibytes(pool, bound), err) < 0)
         return rf_wrap(err, "cannot grow the volume of %s", path);
-    rf_pool_changed(rf_pool_text(pool, "name"));
+    rf_pool_changed(rf_json_field(pool, "name"));
     return 0;
 }
 

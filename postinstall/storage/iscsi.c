@@ -2,6 +2,7 @@
 #include "postinstall/storage/iscsi.h"
 
 #include "base/core/config_file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/storage/kind.h"
@@ -25,12 +26,12 @@ static char *attribute(const char *directory, const char *name)
 
 static char *host_of(const json_t *pool)
 {
-    return rf_server_host(rf_pool_text(pool, "server"));
+    return rf_server_host(rf_json_field(pool, "server"));
 }
 
 static unsigned port_of(const json_t *pool)
 {
-    return rf_server_port(rf_pool_text(pool, "server"), RF_ISCSI_PORT);
+    return rf_server_port(rf_json_field(pool, "server"), RF_ISCSI_PORT);
 }
 
 /* Servers of one make may have the same target name. The persistent address is that of the node record, also after a
@@ -51,7 +52,7 @@ static char *session_of(const json_t *pool)
     glob("/sys/class/iscsi_session/session*", 0, NULL, &sessions);
     for (size_t i = 0; i < sessions.gl_pathc; i++) {
         rf_autofree char *target = attribute(sessions.gl_pathv[i], "targetname");
-        if (strcmp(target, rf_pool_text(pool, "target")) == 0 && is_at_portal(sessions.gl_pathv[i], pool))
+        if (strcmp(target, rf_json_field(pool, "target")) == 0 && is_at_portal(sessions.gl_pathv[i], pool))
             return rf_strdup(sessions.gl_pathv[i]);
     }
     return NULL;
@@ -59,14 +60,12 @@ static char *session_of(const json_t *pool)
 
 static char *find_lun(const char *session, const char *wwn, rf_error **err)
 {
-    RF_CLEANUP(globfree) glob_t disks = {0};
     rf_autofree char *pattern = rf_format("%s/device/target*/*/block/*", session), *others = NULL;
-    glob(pattern, 0, NULL, &disks);
-    for (size_t i = 0; i < disks.gl_pathc; i++) {
-        rf_autofree char *id = attribute(disks.gl_pathv[i], "device/wwid"); /* "naa." or "eui.", and the digits */
+    for (rf_autolisting disks = rf_list_matches(pattern); rf_listing_next(&disks);) {
+        rf_autofree char *id = attribute(disks.path, "device/wwid"); /* "naa." or "eui.", and the digits */
         rf_autofree char *found = rf_format("0x%s", id + strnlen(id, strlen("naa.")));
         if (strcasecmp(found, wwn) == 0)
-            return rf_format("/dev%s", strrchr(disks.gl_pathv[i], '/'));
+            return rf_format("/dev%s", strrchr(disks.path, '/'));
         rf_append(&others, "%s%s", others ? ", " : "", found);
     }
     rf_fail(err, RF_FAILED, "the target has no LUN %s; it offers %s", wwn, others ?: "none");
@@ -77,8 +76,8 @@ char *rf_iscsi_device(const json_t *pool, rf_error **err)
 {
     rf_autofree char *session = session_of(pool), *state = session ? attribute(session, "state") : NULL;
     if (state && strcmp(state, "LOGGED_IN") == 0)
-        return find_lun(session, rf_pool_text(pool, "wwn"), err);
-    rf_fail(err, RF_FAILED, "the iSCSI session with %s is down", rf_pool_text(pool, "server"));
+        return find_lun(session, rf_json_field(pool, "wwn"), err);
+    rf_fail(err, RF_FAILED, "the iSCSI session with %s is down", rf_json_field(pool, "server"));
     return NULL;
 }
 
@@ -88,7 +87,7 @@ static char *node_record(const json_t *pool, const char *password)
     rf_autosecret char *chap = password ? rf_format("node.session.auth.authmethod = CHAP\n"
                                                     "node.session.auth.username = %s\n"
                                                     "node.session.auth.password = %s\n",
-                                                    rf_pool_text(pool, "user"), password)
+                                                    rf_json_field(pool, "user"), password)
                                         : NULL;
     rf_autofree char *host = host_of(pool);
     return rf_format("node.name = %s\n"
@@ -98,15 +97,15 @@ static char *node_record(const json_t *pool, const char *password)
                      "node.session.timeo.replacement_timeout = 2000000\n"
                      "node.conn[0].address = %s\n"
                      "node.conn[0].port = %u\n%s",
-                     rf_pool_text(pool, "target"), rf_pool_text(pool, "node"), host, port_of(pool), chap ?: "");
+                     rf_json_field(pool, "target"), rf_json_field(pool, "node"), host, port_of(pool), chap ?: "");
 }
 
 /* iscsiadm takes a password only in argv or in its database, which is on the unencrypted system volume. */
 static int write_node(const json_t *pool, const char *password, rf_error **err)
 {
     rf_autosecret char *text = node_record(pool, password);
-    rf_autofree char *file = rf_format(RF_POOL_RUN_DIR "/%s.iscsi", rf_pool_text(pool, "name"));
-    rf_autofree char *directory = rf_format(NODES "/%s", rf_pool_text(pool, "target"));
+    rf_autofree char *file = rf_format(RF_POOL_RUN_DIR "/%s.iscsi", rf_json_field(pool, "name"));
+    rf_autofree char *directory = rf_format(NODES "/%s", rf_json_field(pool, "target"));
     rf_autofree char *host = host_of(pool), *link = rf_format("%s/%s,%u", directory, host, port_of(pool));
     if (rf_config_file_set("", file, text, 0600, err) < 0 || rf_remove_file(link, err) < 0 ||
         rf_make_dirs(directory, 0700, err) < 0)
@@ -116,14 +115,14 @@ static int write_node(const json_t *pool, const char *password, rf_error **err)
 
 static int open_session(const json_t *pool, const char *password, rf_error **err)
 {
-    rf_autofree char *name = rf_format("InitiatorName=" RF_POOL_INITIATOR "%s\n", rf_pool_text(pool, "node"));
+    rf_autofree char *name = rf_format("InitiatorName=" RF_POOL_INITIATOR "%s\n", rf_json_field(pool, "node"));
     if ((!rf_exists(INITIATOR_FILE) && rf_config_file_set("", INITIATOR_FILE, name, 0600, err) < 0) ||
         write_node(pool, password, err) < 0 ||
         rf_pool_change(RF_ARGV("systemctl", "start", "iscsid.service"), NULL, NULL, err) < 0)
         return -1;
-    if (rf_pool_change(RF_ARGV("iscsiadm", "--mode=node", "--login", "--targetname", rf_pool_text(pool, "target")),
-                       RF_ARGV("--portal", rf_pool_text(pool, "server")), NULL, err) < 0)
-        return rf_wrap(err, "cannot log in as " RF_POOL_INITIATOR "%s", rf_pool_text(pool, "node"));
+    if (rf_pool_change(RF_ARGV("iscsiadm", "--mode=node", "--login", "--targetname", rf_json_field(pool, "target")),
+                       RF_ARGV("--portal", rf_json_field(pool, "server")), NULL, err) < 0)
+        return rf_wrap(err, "cannot log in as " RF_POOL_INITIATOR "%s", rf_json_field(pool, "node"));
     return 0;
 }
 
@@ -166,7 +165,7 @@ int rf_iscsi_require_blank(const json_t *pool, const char *device, rf_error **er
         return 0;
     found[strcspn(found, "\n")] = '\0';
     return rf_fail(err, RF_FAILED, "its LUN holds data (%s); to destroy that, add \"%s\" to `storage.foreign.wipe`",
-                   *found ? found : "unknown", rf_pool_text(pool, "wwn"));
+                   *found ? found : "unknown", rf_json_field(pool, "wwn"));
 }
 
 int rf_iscsi_refresh(const char *device, rf_error **err)

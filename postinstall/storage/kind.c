@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/storage/kind.h"
 
+#include "base/core/memory.h"
 #include "base/run/argv.h"
 
 #include <ctype.h>
@@ -24,28 +25,22 @@ json_t *rf_pool_load(const char *root, const char *name)
 
 const struct rf_pool_ops *rf_pool_ops_of(const json_t *pool)
 {
-    if (json_is_true(json_object_get(pool, "shared")) &&
-        strcmp(rf_pool_shared_lun.kind, rf_pool_text(pool, "kind")) == 0)
+    if (rf_json_true(pool, "shared") && strcmp(rf_pool_shared_lun.kind, rf_json_field(pool, "kind")) == 0)
         return &rf_pool_shared_lun;
     for (size_t i = 0; i < RF_COUNT(kinds); i++)
-        if (strcmp(kinds[i]->kind, rf_pool_text(pool, "kind")) == 0)
+        if (strcmp(kinds[i]->kind, rf_json_field(pool, "kind")) == 0)
             return kinds[i];
     return &xfs;
 }
 
 bool rf_pool_shared(const json_t *pool)
 {
-    return json_is_true(json_object_get(pool, "shared")) && rf_pool_ops_of(pool)->sharing;
+    return rf_json_true(pool, "shared") && rf_pool_ops_of(pool)->sharing;
 }
 
 bool rf_pool_fences_nodes(const json_t *pool)
 {
     return rf_pool_shared(pool) && rf_pool_ops_of(pool)->sharing->keep_access;
-}
-
-const char *rf_pool_text(const json_t *pool, const char *key)
-{
-    return rf_json_string(pool, key) ?: "";
 }
 
 char *rf_pool_volume_prefix(const json_t *pool)
@@ -58,7 +53,7 @@ json_t *rf_pool_volumes(const json_t *pool, rf_error **err)
     rf_autofree char *prefix = rf_pool_volume_prefix(pool);
     json_t *names = rf_pool_ops_of(pool)->volumes->list(pool, err);
     for (size_t i = json_array_size(names); i--;)
-        if (strncmp(json_string_value(json_array_get(names, i)) ?: "", prefix, strlen(prefix)) != 0)
+        if (!rf_starts_with(json_string_value(json_array_get(names, i)) ?: "", prefix))
             json_array_remove(names, i);
     return names;
 }
@@ -78,8 +73,12 @@ char *rf_pool_run(const char *const *program, const char *const *words, const ch
                                        .input_size = input ? strlen(input) : 0,
                                        .seconds = seconds,
                                        .may_hang = true};
-    if (rf_run_status(runner, &command, &result, err) < 0)
+    rf_autoerror rf_error *error = NULL;
+    if (rf_run_status(runner, &command, &result, &error) < 0) {
+        rf_autofree char *why = rf_error_text(error); /* without its kinds: a missing tool is no missing file */
+        rf_fail(err, rf_error_code(error), "%s", why);
         return NULL;
+    }
     if (!result.status)
         return RF_STEAL(result.out);
     rf_autofree char *cause = NULL; /* the last line of these tools seldom has it */
@@ -87,6 +86,7 @@ char *rf_pool_run(const char *const *program, const char *const *words, const ch
         if (line[strspn(line, " ")] && !isdigit((unsigned char)*line)) /* Ceph's log lines begin with the date */
             rf_append(&cause, " %s", line + strspn(line, " "));
     rf_fail(err, RF_FAILED, "%s exited with status %d:%.600s", program[0], result.status, cause ?: " no message");
+    rf_error_mark(err, rf_error_kinds_in(cause ?: ""));
     return NULL;
 }
 
@@ -105,10 +105,9 @@ char *rf_pool_ask_optional(const char *const *program, const char *const *words,
 {
     rf_autoerror rf_error *error = NULL;
     char *output = rf_pool_ask(program, words, &error);
-    rf_autofree char *why = rf_error_text(error);
-    if (why && strstr(why, "No such file or directory") && !strstr(why, "cannot start"))
+    if (rf_error_has(error, RF_ERROR_ABSENT))
         return rf_strdup("");
-    if (why)
-        rf_fail(err, RF_FAILED, "%s", why);
+    if (error)
+        rf_fail_as(err, RF_FAILED, error);
     return output;
 }

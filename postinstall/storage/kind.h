@@ -97,9 +97,6 @@ bool rf_pool_shared(const json_t *pool);
 /* Whether it is shared, and has `keep_access`. */
 bool rf_pool_fences_nodes(const json_t *pool);
 
-/* A text of the record; "" if it is absent. */
-const char *rf_pool_text(const json_t *pool, const char *key);
-
 /* How the names of the pool's own volumes begin. The caller frees it. */
 char *rf_pool_volume_prefix(const json_t *pool);
 

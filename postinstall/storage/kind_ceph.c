@@ -17,8 +17,8 @@ static int configure_client(const json_t *pool, const char *password, rf_error *
 {
     rf_autofree char *configuration = rf_ceph_file(pool, "conf"), *keyring = rf_ceph_file(pool, "keyring");
     rf_autofree char *text =
-        rf_format("[global]\nmon_host = %s\nkeyring = %s\n", rf_pool_text(pool, "server"), keyring);
-    rf_autosecret char *key = rf_format("[client.%s]\nkey = %s\n", rf_pool_text(pool, "user"), password);
+        rf_format("[global]\nmon_host = %s\nkeyring = %s\n", rf_json_field(pool, "server"), keyring);
+    rf_autosecret char *key = rf_format("[client.%s]\nkey = %s\n", rf_json_field(pool, "user"), password);
     if (!rf_exists("/usr/bin/rbd"))
         return rf_fail(err, RF_FAILED,
                        "this node has no Ceph client; deploy an ISO from 'richtfest image build --with ceph'");
@@ -26,7 +26,7 @@ static int configure_client(const json_t *pool, const char *password, rf_error *
     if (strlen(password) != KEY_LENGTH || strncmp(password, "AQ", 2) != 0 ||
         strcmp(password + strspn(password, BASE64), "==") != 0)
         return rf_fail(err, RF_FAILED, "the key is not of type aes, as 'ceph auth get-key client.%s' prints it",
-                       rf_pool_text(pool, "user"));
+                       rf_json_field(pool, "user"));
     return rf_config_file_set("", keyring, key, 0600, err) < 0 ? -1
                                                                : rf_config_file_set("", configuration, text, 0600, err);
 }
@@ -41,7 +41,7 @@ static int connect_cluster(const json_t *pool, const char *password, rf_error **
 /* Several nodes may use one Ceph pool. */
 static char *token_object(const json_t *pool)
 {
-    return rf_format("%s.token", rf_pool_text(pool, "prefix"));
+    return rf_format("%s.token", rf_json_field(pool, "prefix"));
 }
 
 static char *token(const json_t *pool, rf_error **err)
@@ -54,13 +54,13 @@ static int mark(const json_t *pool, const char *former, bool consent, rf_error *
 {
     rf_autofree char *object = token_object(pool);
     (void)former, (void)consent;
-    return rf_ceph_change(pool, RF_ARGV("rados", "put", object, "-"), rf_pool_text(pool, "token"), err);
+    return rf_ceph_change(pool, RF_ARGV("rados", "put", object, "-"), rf_json_field(pool, "token"), err);
 }
 
 static json_t *list(const json_t *pool, rf_error **err)
 {
     rf_autojson json_t *names =
-        rf_ceph_query(pool, RF_ARGV("rbd", "list", "--pool", rf_pool_text(pool, "ceph_pool")), err);
+        rf_ceph_query(pool, RF_ARGV("rbd", "list", "--pool", rf_json_field(pool, "ceph_pool")), err);
     if (!names || !rf_pool_shared(pool))
         return RF_STEAL(names);
     rf_autojson json_t *own = rf_ceph_assigned(pool, err);
@@ -72,12 +72,12 @@ static json_t *list(const json_t *pool, rf_error **err)
 
 static char *directory(const json_t *pool)
 {
-    return rf_format("/dev/rbd/%s", rf_pool_text(pool, "ceph_pool"));
+    return rf_format("/dev/rbd/%s", rf_json_field(pool, "ceph_pool"));
 }
 
 static char *device_of(const json_t *pool, const char *volume)
 {
-    return rf_format("/dev/rbd/%s/%s", rf_pool_text(pool, "ceph_pool"), volume);
+    return rf_format("/dev/rbd/%s/%s", rf_json_field(pool, "ceph_pool"), volume);
 }
 
 static int map(const json_t *pool, const char *volume, rf_error **err)
@@ -148,7 +148,7 @@ static int remove_volume(const json_t *pool, const char *volume, rf_error **err)
 
 static char *owner_object(const json_t *pool, const char *guest)
 {
-    return rf_format("%s.%s.owner", rf_pool_text(pool, "prefix"), guest);
+    return rf_format("%s.%s.owner", rf_json_field(pool, "prefix"), guest);
 }
 
 static char *read_owner(const json_t *pool, const char *guest, rf_error **err)
@@ -177,7 +177,7 @@ static int attach(const json_t *pool, const char *device, enum rf_attach mode, r
 static const char *missing_redundancy(const json_t *pool, const json_t *status)
 {
     rf_autojson json_t *settings =
-        rf_ceph_query(pool, RF_ARGV("ceph", "osd", "pool", "get", rf_pool_text(pool, "ceph_pool"), "all"), NULL);
+        rf_ceph_query(pool, RF_ARGV("ceph", "osd", "pool", "get", rf_json_field(pool, "ceph_pool"), "all"), NULL);
     if (!settings || rf_ceph_too_few_copies(settings))
         return settings ? rf_ceph_too_few_copies(settings) : "its settings cannot be read";
     const json_t *osds = json_object_get(status, "osdmap");
@@ -198,12 +198,12 @@ static void add_health(const json_t *pool, const json_t *status, struct rf_pool_
     json_t *check;
     json_object_foreach(json_object_get(health, "checks"), code, check)
     {
-        const bool severe = strcmp(rf_pool_text(check, "severity"), "HEALTH_ERR") == 0 ||
-                            strcmp(code, "OSD_DOWN") == 0 || strcmp(code, "PG_DEGRADED") == 0 ||
-                            strcmp(code, "PG_AVAILABILITY") == 0 || strcmp(code, "MON_DOWN") == 0;
+        const bool severe = rf_json_is(check, "severity", "HEALTH_ERR") || strcmp(code, "OSD_DOWN") == 0 ||
+                            strcmp(code, "PG_DEGRADED") == 0 || strcmp(code, "PG_AVAILABILITY") == 0 ||
+                            strcmp(code, "MON_DOWN") == 0;
         usage->degraded |= severe;
-        if (severe || (rf_ceph_is_own(pool) && !json_is_true(json_object_get(check, "muted"))))
-            rf_append(&text, "%s%s", text ? "; " : "", rf_pool_text(json_object_get(check, "summary"), "message"));
+        if (severe || (rf_ceph_is_own(pool) && !rf_json_true(check, "muted")))
+            rf_append(&text, "%s%s", text ? "; " : "", rf_json_field(json_object_get(check, "summary"), "message"));
     }
     if (text)
         snprintf(usage->health, sizeof(usage->health), "%.400s; see 'sudo ceph health detail'%s", text,
@@ -220,14 +220,14 @@ static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error *
         const json_int_t stored = rf_json_integer(stats, "stored", 0), quota = rf_json_integer(stats, "quota_bytes", 0);
         const json_int_t most = stored + rf_json_integer(stats, "max_avail", 0),
                          size = quota && quota < most ? quota : most;
-        if (strcmp(rf_pool_text(one, "name"), rf_pool_text(pool, "ceph_pool")) != 0)
+        if (!rf_json_is(one, "name", rf_json_field(pool, "ceph_pool")))
             continue;
         *ret_usage =
             (struct rf_pool_usage){.size = (uint64_t)size, .free = size > stored ? (uint64_t)(size - stored) : 0};
         add_health(pool, status, ret_usage);
         return 0;
     }
-    return status ? rf_fail(err, RF_FAILED, "'ceph df' does not list the pool %s", rf_pool_text(pool, "ceph_pool"))
+    return status ? rf_fail(err, RF_FAILED, "'ceph df' does not list the pool %s", rf_json_field(pool, "ceph_pool"))
                   : -1;
 }
 

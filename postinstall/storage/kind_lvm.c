@@ -24,26 +24,26 @@ static int create_thin(const json_t *pool, const char *volume, uint64_t mebibyte
     return rf_vg_change(pool,
                         RF_ARGV("lvcreate", "--monitor=n", "--config=global/thin_check_executable=\"\"",
                                 "--virtualsize", size, "--name", volume, "--thinpool", RF_POOL_THIN,
-                                rf_pool_text(pool, "group")),
+                                rf_json_field(pool, "group")),
                         err);
 }
 
 static int create_thick(const json_t *pool, const char *volume, uint64_t mebibytes, rf_error **err)
 {
     rf_autofree char *size = rf_format("%" PRIu64 "m", mebibytes);
-    return rf_vg_change(pool, RF_ARGV("lvcreate", "--size", size, "--name", volume, rf_pool_text(pool, "group")), err);
+    return rf_vg_change(pool, RF_ARGV("lvcreate", "--size", size, "--name", volume, rf_json_field(pool, "group")), err);
 }
 
 static int grow(const json_t *pool, const char *volume, uint64_t mebibytes, rf_error **err)
 {
     rf_autofree char *size = rf_format("%" PRIu64 "m", mebibytes),
-                     *name = rf_format("%s/%s", rf_pool_text(pool, "group"), volume);
+                     *name = rf_format("%s/%s", rf_json_field(pool, "group"), volume);
     return rf_vg_change(pool, RF_ARGV("lvextend", "--size", size, name), err);
 }
 
 static int remove_volume(const json_t *pool, const char *volume, rf_error **err)
 {
-    rf_autofree char *name = rf_format("%s/%s", rf_pool_text(pool, "group"), volume);
+    rf_autofree char *name = rf_format("%s/%s", rf_json_field(pool, "group"), volume);
     return rf_vg_change(pool, RF_ARGV("lvremove", name), err);
 }
 
@@ -53,8 +53,8 @@ static int thin_usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_er
         rf_vg_report(pool, "lvs", "lv_name,lv_size,data_percent,metadata_percent,lv_health_status", err);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        const char *health = rf_pool_text(row, "lv_health_status");
-        if (strcmp(rf_pool_text(row, "lv_name"), RF_POOL_THIN) != 0 || !*rf_pool_text(row, "data_percent"))
+        const char *health = rf_json_field(row, "lv_health_status");
+        if (!rf_json_is(row, "lv_name", RF_POOL_THIN) || !*rf_json_field(row, "data_percent"))
             continue;
         const bool frozen = strcmp(health, "metadata_read_only") == 0; /* its disks can still be moved away */
         if (*health && !frozen && strcmp(health, "out_of_data") != 0)
@@ -70,9 +70,9 @@ static int thin_usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_er
 
 static int mark(const json_t *pool, const char *former, bool consent, rf_error **err)
 {
-    const char *group = rf_pool_text(pool, "group");
+    const char *group = rf_json_field(pool, "group");
     rf_autofree char *old = rf_format(RF_VG_TOKEN_TAG "%s", former),
-                     *new = rf_format(RF_VG_TOKEN_TAG "%s", rf_pool_text(pool, "token"));
+                     *new = rf_format(RF_VG_TOKEN_TAG "%s", rf_json_field(pool, "token"));
     if (*former)
         return rf_vg_change(pool, RF_ARGV("vgchange", "--deltag", old, "--addtag", new, group), err);
     rf_autofree char *device = rf_vg_device(pool, err);
@@ -89,7 +89,7 @@ static int activate(const json_t *pool, rf_error **err)
     rf_autofree char *device = rf_vg_device(pool, err);
     if (!device || rf_vg_change(pool, RF_ARGV("pvresize", device), err) < 0)
         return -1;
-    return rf_vg_change(pool, RF_ARGV("vgchange", "--activate=y", rf_pool_text(pool, "group")), err);
+    return rf_vg_change(pool, RF_ARGV("vgchange", "--activate=y", rf_json_field(pool, "group")), err);
 }
 
 static const struct rf_volume_ops thin = {false, list, rf_vg_directory, create_thin, grow, remove_volume};

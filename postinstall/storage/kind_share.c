@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The kinds nfs and smb. Their mounts are hard: a guest's I/O waits for the server instead of failing. */
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/lock.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
@@ -8,7 +9,6 @@
 #include "postinstall/storage/kind.h"
 #include "profiles/values/storage_names.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -22,7 +22,7 @@ enum { LEASE_SECONDS = 200 }; /* servers take 60 to 90, and notice an expiry lat
 
 static char *path_in(const json_t *pool, const char *file)
 {
-    return rf_format(RF_POOLS_DIR "/%s/%s", rf_pool_text(pool, "name"), file);
+    return rf_format(RF_POOLS_DIR "/%s/%s", rf_json_field(pool, "name"), file);
 }
 
 /* After an outage that outlasts the lease, QEMU's locks are lost, and the kernel fails all I/O to the images. A shared
@@ -42,13 +42,13 @@ static int set_lock_recovery(const json_t *pool, rf_error **err)
 /* A server knows a client by its short hostname. Two nodes with the same one would end each other's locks. */
 static int set_client_id(const json_t *pool, rf_error **err)
 {
-    return rf_pool_change(RF_ARGV("tee", "/sys/module/nfs/parameters/nfs4_unique_id"), NULL, rf_pool_text(pool, "node"),
-                          err);
+    return rf_pool_change(RF_ARGV("tee", "/sys/module/nfs/parameters/nfs4_unique_id"), NULL,
+                          rf_json_field(pool, "node"), err);
 }
 
 static void append_port(char **options, const json_t *pool)
 {
-    const unsigned port = rf_server_port(rf_pool_text(pool, "server"), 0);
+    const unsigned port = rf_server_port(rf_json_field(pool, "server"), 0);
     if (port)
         rf_append(options, ",port=%u", port);
 }
@@ -64,7 +64,7 @@ static int mount_share(const json_t *pool, const char *type, const char *options
                        {"cifs", "error(95)", "SMB 3"}};
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autoerror rf_error *error = NULL;
-    if (rf_pool_mount(runner, rf_pool_text(pool, "name"), type, options, source, password, &error) == 0)
+    if (rf_pool_mount(runner, rf_json_field(pool, "name"), type, options, source, password, &error) == 0)
         return 0;
     rf_autofree char *why = rf_error_text(error);
     for (size_t i = 0; i < RF_COUNT(old_servers); i++)
@@ -75,8 +75,8 @@ static int mount_share(const json_t *pool, const char *type, const char *options
 
 static int connect_nfs(const json_t *pool, const char *password, rf_error **err)
 {
-    rf_autofree char *host = rf_server_host(rf_pool_text(pool, "server"));
-    rf_autofree char *source = rf_format(strchr(host, ':') ? "[%s]:%s" : "%s:%s", host, rf_pool_text(pool, "path"));
+    rf_autofree char *host = rf_server_host(rf_json_field(pool, "server"));
+    rf_autofree char *source = rf_format(strchr(host, ':') ? "[%s]:%s" : "%s:%s", host, rf_json_field(pool, "path"));
     rf_autofree char *options = rf_strdup(rf_pool_shared(pool) ? NFS_OPTIONS ",lookupcache=none" : NFS_OPTIONS);
     (void)password;
     append_port(&options, pool);
@@ -88,9 +88,9 @@ static int connect_nfs(const json_t *pool, const char *password, rf_error **err)
 /* SMB's byte-range locks are mandatory, and would keep QEMU from its own image; nobrl keeps them on this node. */
 static int connect_smb(const json_t *pool, const char *password, rf_error **err)
 {
-    const char *login = rf_pool_text(pool, "user"), *user = strchr(login, '\\');
-    rf_autofree char *host = rf_server_host(rf_pool_text(pool, "server"));
-    rf_autofree char *source = rf_format("//%s/%s", host, rf_pool_text(pool, "share"));
+    const char *login = rf_json_field(pool, "user"), *user = strchr(login, '\\');
+    rf_autofree char *host = rf_server_host(rf_json_field(pool, "server"));
+    rf_autofree char *source = rf_format("//%s/%s", host, rf_json_field(pool, "share"));
     rf_autofree char *options = rf_format("vers=3,hard,nobrl,nolease,nosharesock,nodev,nosuid,noexec,"
                                           "uid=" QEMU_USER ",file_mode=0600,dir_mode=0500,username=%s",
                                           user ? user + 1 : login);
@@ -106,12 +106,10 @@ static void check_writable(const json_t *pool, struct rf_pool_usage *usage)
     rf_autofree char *images = path_in(pool, RF_POOL_IMAGES);
     rf_autoerror rf_error *error = NULL;
     free(rf_pool_ask(RF_ARGV("touch", "--no-create", images), NULL, &error));
-    rf_autofree char *why = rf_error_text(error);
-    usage->degraded = usage->read_only =
-        why && (strstr(why, strerror(EROFS)) || strstr(why, strerror(EACCES)) || strstr(why, strerror(EPERM)));
+    usage->degraded = usage->read_only = rf_error_has(error, RF_ERROR_READ_ONLY | RF_ERROR_DENIED);
     if (usage->degraded)
         snprintf(usage->health, sizeof(usage->health), "%s rejects writes; give this node write access as root",
-                 rf_pool_text(pool, "server"));
+                 rf_json_field(pool, "server"));
 }
 
 /* See attach: only the directory protects a shared pool's images, and the server's admin may have opened it. */
@@ -134,8 +132,7 @@ static void check_reachable(const json_t *pool, struct rf_pool_usage *usage)
     rf_autofree char *inside = path_in(pool, RF_POOL_IMAGES "/.");
     rf_autoerror rf_error *error = NULL;
     rf_autofree char *found = rf_pool_ask_optional(AS_QEMU, RF_ARGV("stat", "--format=%i", inside), &error);
-    rf_autofree char *why = rf_error_text(error);
-    if (found ? *found : !strstr(why, strerror(EACCES)))
+    if (found ? *found : !rf_error_has(error, RF_ERROR_DENIED))
         return;
     usage->degraded = usage->read_only = true;
     snprintf(usage->health, sizeof(usage->health), "%s",
@@ -176,9 +173,8 @@ static char *token(const json_t *pool, rf_error **err)
 
 static bool has_entries(const char *directory)
 {
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));)
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);)
+        if (strcmp(entry.name, ".") != 0 && strcmp(entry.name, "..") != 0)
             return true;
     return false;
 }
@@ -186,7 +182,7 @@ static bool has_entries(const char *directory)
 /* libvirt gives each image to QEMU's user, who must be able to reach it. */
 static int check_rights(const json_t *pool, const char *images, rf_error **err)
 {
-    rf_autofree char *file = rf_format("." RF_POOL_TOKEN_NAME ".%s", rf_pool_text(pool, "node"));
+    rf_autofree char *file = rf_format("." RF_POOL_TOKEN_NAME ".%s", rf_json_field(pool, "node"));
     rf_autotemporary char *trial = path_in(pool, file);
     if (rf_make_dirs(images, 0711, err) < 0 || rf_pool_change(RF_ARGV("touch", trial), NULL, NULL, err) < 0 ||
         rf_pool_change(RF_ARGV("chown", QEMU_USER, trial), NULL, NULL, err) < 0)
@@ -206,8 +202,8 @@ static int mark(const json_t *pool, const char *former, bool consent, rf_error *
                        "its directory '" RF_POOL_IMAGES "' holds other data; give the pool a directory of its own");
     if (check_rights(pool, images, err) < 0)
         return -1;
-    return rf_pool_change(RF_ARGV("dd", output, "conv=notrunc,fsync", "status=none"), NULL, rf_pool_text(pool, "token"),
-                          err);
+    return rf_pool_change(RF_ARGV("dd", output, "conv=notrunc,fsync", "status=none"), NULL,
+                          rf_json_field(pool, "token"), err);
 }
 
 static int activate(const json_t *pool, rf_error **err)
@@ -218,7 +214,7 @@ static int activate(const json_t *pool, rf_error **err)
 
 static char *owner_path(const json_t *pool, const char *guest)
 {
-    return rf_format(RF_POOLS_DIR "/%s/%s.owner", rf_pool_text(pool, "name"), guest);
+    return rf_format(RF_POOLS_DIR "/%s/%s.owner", rf_json_field(pool, "name"), guest);
 }
 
 static char *read_owner(const json_t *pool, const char *guest, rf_error **err)
@@ -239,15 +235,14 @@ static int overwrite_owner(const char *path, const char *text, rf_error **err)
 /* A full share takes no new file, but its guests must still fail over, leave and be deleted. */
 static int write_owner(const json_t *pool, const char *guest, const char *text, rf_error **err)
 {
-    rf_autofree char *path = owner_path(pool, guest), *staged = rf_format("%s.%s", path, rf_pool_text(pool, "node"));
+    rf_autofree char *path = owner_path(pool, guest), *staged = rf_format("%s.%s", path, rf_json_field(pool, "node"));
     rf_autofree char *output = rf_format("of=%s", staged);
     rf_autoerror rf_error *error = NULL;
     if (rf_pool_change(RF_ARGV("dd", output, "conv=fsync", "status=none"), NULL, text, &error) == 0)
         return rf_pool_change(RF_ARGV("mv", "--force", staged, path), NULL, NULL, err);
-    rf_autofree char *why = rf_error_text(error);
-    if (strstr(why, strerror(ENOSPC)) || strstr(why, strerror(EDQUOT)))
+    if (rf_error_has(error, RF_ERROR_FULL))
         return overwrite_owner(path, text, err) < 0 ? rf_wrap(err, "the pool is full") : 0;
-    return rf_fail(err, RF_FAILED, "%s", why);
+    return rf_fail_as(err, RF_FAILED, error);
 }
 
 /* The server keeps QEMU's lock until its node has been silent for a lease. */
@@ -263,7 +258,7 @@ static int await_unlocked(const json_t *pool, const char *image, rf_error **err)
             return rf_fail(err, RF_FAILED, "%s", why);
         if (rf_now() > deadline)
             return rf_fail(err, RF_FAILED, "another node still has %s open on %s; power that node off", image,
-                           rf_pool_text(pool, "server"));
+                           rf_json_field(pool, "server"));
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The kind iscsi in cluster.pools: every change takes the LUN's lock, and LVM's tags hold the owners. */
 #include "base/core/base64.h"
+#include "base/core/memory.h"
 #include "base/run/argv.h"
 #include "postinstall/storage/iscsi.h"
 #include "postinstall/storage/lun_lock.h"
@@ -16,12 +17,12 @@ enum { PART_CHARACTERS = 800 }; /* a tag has at most 1024 */
 
 static char *full_name(const json_t *pool, const char *volume)
 {
-    return rf_format("%s/%s", rf_pool_text(pool, "group"), volume);
+    return rf_format("%s/%s", rf_json_field(pool, "group"), volume);
 }
 
 static char *own_tag(const json_t *pool, const char *role)
 {
-    return rf_format("%s%s", role, rf_pool_text(pool, "node"));
+    return rf_format("%s%s", role, rf_json_field(pool, "node"));
 }
 
 static void drop_tags(json_t *tags, const char *prefix)
@@ -31,7 +32,7 @@ static void drop_tags(json_t *tags, const char *prefix)
     void *next;
     json_object_foreach_safe(tags, next, tag, value)
     {
-        if (strncmp(tag, prefix, strlen(prefix)) == 0)
+        if (rf_starts_with(tag, prefix))
             json_object_del(tags, tag);
     }
 }
@@ -50,7 +51,7 @@ static void add_difference(struct rf_argv *argv, const char *option, json_t *tag
 /* Of a volume, or with NULL of the volume group. */
 static int set_tags(const json_t *pool, const char *volume, json_t *present, json_t *wanted, rf_error **err)
 {
-    rf_autofree char *name = volume ? full_name(pool, volume) : rf_strdup(rf_pool_text(pool, "group"));
+    rf_autofree char *name = volume ? full_name(pool, volume) : rf_strdup(rf_json_field(pool, "group"));
     rf_autoargv struct rf_argv argv = {0};
     rf_argv_list(&argv, RF_ARGV(volume ? "lvchange" : "vgchange", name));
     add_difference(&argv, "--deltag", present, wanted);
@@ -72,7 +73,7 @@ static int fence_users(const json_t *pool, const struct rf_lun_lock *lock, json_
     json_t *value;
     json_object_foreach(tags, tag, value)
     {
-        if (strncmp(tag, RF_LUN_USER, strlen(RF_LUN_USER)) == 0 && strcmp(tag, own) != 0 &&
+        if (rf_starts_with(tag, RF_LUN_USER) && strcmp(tag, own) != 0 &&
             rf_lun_fence(lock, tag + strlen(RF_LUN_USER), err) < 0)
             return -1;
     }
@@ -135,7 +136,7 @@ static char *record_part(json_t *tags, const char *guest, size_t number)
     json_t *value;
     json_object_foreach(tags, tag, value)
     {
-        if (strncmp(tag, prefix, strlen(prefix)) == 0)
+        if (rf_starts_with(tag, prefix))
             return rf_strdup(tag + strlen(prefix));
     }
     return NULL;
@@ -193,7 +194,7 @@ static int create(const json_t *pool, const char *volume, uint64_t mebibytes, rf
         return -1;
     return rf_vg_change(pool,
                         RF_ARGV("lvcreate", "--size", size, "--name", volume, "--addtag", owner, "--addtag", user,
-                                rf_pool_text(pool, "group")),
+                                rf_json_field(pool, "group")),
                         err);
 }
 
@@ -246,7 +247,7 @@ static int mark(const json_t *pool, const char *former, bool consent, rf_error *
     if (require_usable(pool, !*former && !consent, err) < 0 || rf_lun_lock(pool, &lock, err) < 0)
         return -1;
     rf_autofree char *found = rf_vg_token(pool, err);
-    if (!found || strcmp(found, rf_pool_text(pool, "token")) == 0)
+    if (!found || strcmp(found, rf_json_field(pool, "token")) == 0)
         return found ? 0 : -1;
     if (strcmp(found, former) != 0)
         return rf_fail(err, RF_FAILED, "another installation has just taken the LUN");

@@ -20,7 +20,7 @@ static const char *trouble(const json_t *status)
         return "it has lost data";
     if (rf_zpool_resilvers(status))
         return "a disk is being resilvered";
-    if (strcmp(rf_pool_text(status, "state"), "ONLINE") != 0)
+    if (!rf_json_is(status, "state", "ONLINE"))
         return "a disk has failed or is missing";
     json_object_foreach(json_object_get(status, "vdevs"), name, vdev)
     {
@@ -32,8 +32,8 @@ static const char *trouble(const json_t *status)
 
 static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
 {
-    rf_autofree char *name = rf_format(RF_POOL_GROUP "%s", rf_pool_text(pool, "name"));
-    rf_autojson json_t *status = rf_zpool_status(rf_pool_text(pool, "name"), err);
+    rf_autofree char *name = rf_format(RF_POOL_GROUP "%s", rf_json_field(pool, "name"));
+    rf_autojson json_t *status = rf_zpool_status(rf_json_field(pool, "name"), err);
     rf_autofree char *space =
         status ? rf_pool_ask(RF_ARGV("zfs", "list", "-Hp", "-oused,available", name), NULL, err) : NULL;
     uint64_t used, available;

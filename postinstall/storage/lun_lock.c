@@ -37,7 +37,7 @@ static uint64_t key_of_node(const struct rf_reservation_keys *keys, const char *
 
 static char *run_path(const json_t *pool, const char *suffix)
 {
-    return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_pool_text(pool, "name"), suffix);
+    return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_json_field(pool, "name"), suffix);
 }
 
 /* The file exists only while no volume is suspended. `own` NULL removes it. */
@@ -155,7 +155,7 @@ static int acquire(const json_t *pool, struct rf_registration *own, unsigned sec
 /* The new key would admit the writes of a guest that runs elsewhere by now, so all wait until the tags are read. */
 static int register_again(const json_t *pool, struct rf_lun_lock *lock, unsigned seconds, rf_error **err)
 {
-    const char *self = rf_pool_text(pool, "node");
+    const char *self = rf_json_field(pool, "node");
     lock->own.key = node_part(self) | (arc4random() & REGISTRATION);
     if (store_key(pool, NULL, err) < 0 || rf_lun_suspend(pool, err) < 0 ||
         rf_reservation_register(&lock->own, err) < 0 || rf_lun_fence(lock, self, err) < 0 ||
@@ -193,7 +193,7 @@ static int require_listed(const json_t *pool, rf_error **err)
     struct rf_reservation_keys keys;
     if (!device || rf_reservation_keys(device, &keys, err) < 0)
         return -1;
-    return key_of_node(&keys, rf_pool_text(pool, "node")) ? 0 : fail_fenced(err);
+    return key_of_node(&keys, rf_json_field(pool, "node")) ? 0 : fail_fenced(err);
 }
 
 int rf_lun_keep_access(const json_t *pool, rf_error **err)

@@ -10,7 +10,7 @@
 
 static json_t *split_tags(const json_t *row, const char *column)
 {
-    rf_autofree char *text = rf_strdup(rf_pool_text(row, column));
+    rf_autofree char *text = rf_strdup(rf_json_field(row, column));
     json_t *tags = json_object();
     for (char *rest = text, *tag; (tag = strtok_r(rest, ",", &rest));)
         json_object_set(tags, tag, json_true());
@@ -26,28 +26,28 @@ json_t *rf_lun_tags(const json_t *pool, bool group, rf_error **err)
         return json_array_size(rows) ? split_tags(json_array_get(rows, 0), "vg_tags") : NULL;
     json_t *volumes = json_object();
     for (size_t i = 0; i < json_array_size(rows); i++)
-        json_object_set_new(volumes, rf_pool_text(json_array_get(rows, i), "lv_name"),
+        json_object_set_new(volumes, rf_json_field(json_array_get(rows, i), "lv_name"),
                             split_tags(json_array_get(rows, i), "lv_tags"));
     return volumes;
 }
 
 bool rf_lun_has_role(const json_t *pool, const json_t *tags, const char *role)
 {
-    rf_autofree char *tag = rf_format("%s%s", role, rf_pool_text(pool, "node"));
+    rf_autofree char *tag = rf_format("%s%s", role, rf_json_field(pool, "node"));
     return json_object_get(tags, tag) != NULL;
 }
 
 /* The volumes that have a device, as {VOLUME: the device mapper's name}. From the kernel, because udev lags behind. */
 static json_t *mapped(const json_t *pool)
 {
-    rf_autofree char *group = rf_replace(rf_pool_text(pool, "group"), "-", "--");
+    rf_autofree char *group = rf_replace(rf_json_field(pool, "group"), "-", "--");
     rf_autofree char *prefix = rf_pool_volume_prefix(pool), *start = rf_format("%s-%s", group, prefix);
     RF_CLEANUP(globfree) glob_t files = {0};
     json_t *names = json_object();
     glob("/sys/block/dm-*/dm/name", 0, NULL, &files);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         rf_autofree char *name = rf_read_line(files.gl_pathv[i]);
-        if (!name || strncmp(name, start, strlen(start)) != 0)
+        if (!name || !rf_starts_with(name, start))
             continue;
         rf_autofree char *volume = rf_replace(name + strlen(group) + 1, "--", "-");
         json_object_set_new(names, volume, json_string(name));

@@ -57,8 +57,7 @@ static json_t *ask_anew(const json_t *pool, question *ask, const char *path)
     json_t *value = ask(pool, &error);
     rf_autofree char *why = rf_error_text(error);
     json_t *answer = json_pack("{s:f,s:o*,s:o*}", "time", rf_now(), "value", value, "error", json_string(why));
-    rf_autofree char *text = rf_json_text(answer);
-    rf_write_file(path, text, strlen(text), 0600, NULL);
+    rf_json_save(path, answer, NULL);
     return answer;
 }
 
@@ -77,7 +76,7 @@ static bool is_current(const json_t *answer)
 /* One process asks, and the others wait for its answer. */
 static json_t *ask_shared(const json_t *pool, const char *topic, question *ask, rf_error **err)
 {
-    rf_autofree char *path = answer_path(rf_pool_text(pool, "name"), topic), *turn = rf_format("%s.lock", path);
+    rf_autofree char *path = answer_path(rf_json_field(pool, "name"), topic), *turn = rf_format("%s.lock", path);
     rf_autolock struct rf_lock lock = {0};
     if (rf_make_dirs(RF_POOL_RUN_DIR, 0755, err) < 0 ||
         rf_lock_take(turn, "richtfest", NULL, NULL, &lock, NULL, err) < 0)
@@ -85,25 +84,25 @@ static json_t *ask_shared(const json_t *pool, const char *topic, question *ask, 
     rf_autojson json_t *known = rf_json_load(path, ANSWER_MAX, NULL);
     rf_autojson json_t *answer = is_current(known) ? json_incref(known) : ask_anew(pool, ask, path);
     if (!json_object_get(answer, "value"))
-        rf_fail(err, RF_FAILED, "%s", rf_pool_text(answer, "error"));
+        rf_fail(err, RF_FAILED, "%s", rf_json_field(answer, "error"));
     return json_incref(json_object_get(answer, "value"));
 }
 
 int rf_pool_check_token(const json_t *pool, const char *found, rf_error **err)
 {
-    const char *name = rf_pool_text(pool, "name");
+    const char *name = rf_json_field(pool, "name");
     if (!*found)
         return rf_fail(err, RF_FAILED,
                        "the storage on %s no longer holds this pool, and it is not created empty; repair the "
                        "server or its token (" RF_DOCS
                        "/reference/operations.md#pools), or run 'richtfest pool forget %s' if "
                        "the data is lost",
-                       rf_pool_text(pool, "server"), name);
-    if (strcmp(found, rf_pool_text(pool, "token")) != 0)
+                       rf_json_field(pool, "server"), name);
+    if (strcmp(found, rf_json_field(pool, "token")) != 0)
         return rf_fail(err, RF_FAILED,
                        "the storage on %s belongs to another pool, node or installation; if that one is gone for "
                        "good, run 'richtfest pool start %s --adopt'",
-                       rf_pool_text(pool, "server"), name);
+                       rf_json_field(pool, "server"), name);
     return 0;
 }
 
@@ -111,7 +110,7 @@ static json_t *ask_token(const json_t *pool, rf_error **err)
 {
     rf_autofree char *found = rf_pool_ops_of(pool)->remote->token(pool, err);
     if (!found)
-        rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
+        rf_wrap(err, "cannot reach %s", rf_json_field(pool, "server"));
     if (!found || rf_pool_check_token(pool, found, err) < 0)
         return NULL;
     return rf_pool_fences_nodes(pool) && rf_pool_ops_of(pool)->sharing->keep_access(pool, err) < 0 ? NULL : json_true();
@@ -169,7 +168,7 @@ bool rf_pool_available(const char *root, const char *pool)
 bool rf_pool_may_hang(const char *path)
 {
     rf_autojson json_t *pool = rf_pool_at(path);
-    return can_hang(pool) && !rf_pool_available("", rf_pool_text(pool, "name"));
+    return can_hang(pool) && !rf_pool_available("", rf_json_field(pool, "name"));
 }
 
 static int file_system_usage(const char *root, const char *name, struct rf_pool_usage *ret_usage, rf_error **err)
@@ -189,10 +188,12 @@ int rf_pool_usage(const char *root, const char *name, struct rf_pool_usage *ret_
     if (!rf_pool_ops_of(pool)->usage)
         return file_system_usage(root, name, ret_usage, err);
     rf_autojson json_t *usage = ask_shared(pool, "usage", ask_usage, err);
-    *ret_usage = (struct rf_pool_usage){
-        (uint64_t)rf_json_integer(usage, "size", 0),       (uint64_t)rf_json_integer(usage, "free", 0),
-        (unsigned)rf_json_integer(usage, "metadata", 0),   json_is_true(json_object_get(usage, "degraded")),
-        json_is_true(json_object_get(usage, "read_only")), ""};
-    snprintf(ret_usage->health, sizeof(ret_usage->health), "%s", rf_pool_text(usage, "health"));
+    *ret_usage = (struct rf_pool_usage){(uint64_t)rf_json_integer(usage, "size", 0),
+                                        (uint64_t)rf_json_integer(usage, "free", 0),
+                                        (unsigned)rf_json_integer(usage, "metadata", 0),
+                                        rf_json_true(usage, "degraded"),
+                                        rf_json_true(usage, "read_only"),
+                                        ""};
+    snprintf(ret_usage->health, sizeof(ret_usage->health), "%s", rf_json_field(usage, "health"));
     return usage ? 0 : rf_wrap(err, "cannot read the state of pool %s", name);
 }

@@ -33,12 +33,12 @@ json_t *rf_vg_report(const json_t *pool, const char *program, const char *column
 
 double rf_vg_number(const json_t *row, const char *column)
 {
-    return strtod(rf_pool_text(row, column), NULL);
+    return strtod(rf_json_field(row, column), NULL);
 }
 
 char *rf_vg_directory(const json_t *pool)
 {
-    return rf_format("/dev/%s", rf_pool_text(pool, "group"));
+    return rf_format("/dev/%s", rf_json_field(pool, "group"));
 }
 
 int rf_vg_usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
@@ -56,11 +56,11 @@ char *rf_vg_token(const json_t *pool, rf_error **err)
 {
     rf_autojson json_t *rows = rf_vg_report(pool, "vgs", "vg_name,vg_tags", err);
     const json_t *row = json_array_get(rows, 0);
-    const char *tag = strstr(rf_pool_text(row, "vg_tags"), RF_VG_TOKEN_TAG),
+    const char *tag = strstr(rf_json_field(row, "vg_tags"), RF_VG_TOKEN_TAG),
                *found = tag ? tag + strlen(RF_VG_TOKEN_TAG) : "";
-    if (tag && strcmp(rf_pool_text(row, "vg_name"), rf_pool_text(pool, "group")) != 0) {
+    if (tag && !rf_json_is(row, "vg_name", rf_json_field(pool, "group"))) {
         rf_fail(err, RF_FAILED, "its LUN holds another pool, in the volume group %s; use that name, or a blank LUN",
-                rf_pool_text(row, "vg_name"));
+                rf_json_field(row, "vg_name"));
         return NULL;
     }
     return rows ? rf_format("%.*s", (int)strcspn(found, ","), found) : NULL;

@@ -63,7 +63,7 @@ static json_t *problems_of(const json_t *status, time_t now)
     rf_autofree char *waiting = rf_format(
         "updates that restart the cluster stack %s: %s; run 'sudo richtfest update'",
         rf_json_string(status, "window") ? "have waited for more than a week" : "need a maintenance window", names);
-    if (*names && json_is_true(json_object_get(status, "automatic")) &&
+    if (*names && rf_json_true(status, "automatic") &&
         (!rf_json_string(status, "window") || now - rf_json_integer(status, "deferred_since", now) > DEFERRED_SECONDS))
         add_problem(problems, "update/stack", waiting);
     if (now - rf_json_integer(json_object_get(status, "turn"), "since", now) > TURN_SECONDS)
@@ -147,11 +147,10 @@ char *rf_update_status_text(const json_t *status)
     rf_autofree char *when = rf_date_text((time_t)succeeded),
                      *pending = rf_update_names(json_object_get(status, "pending"));
     rf_autofree char *count = rf_format("; %zu pending: ", json_array_size(json_object_get(status, "pending")));
-    char *text = rf_format(
-        "Updates: %s, %s%s%s%s%s.\n", json_is_true(json_object_get(status, "automatic")) ? "automatic" : "manual",
-        succeeded ? "last run " : "not run yet", succeeded ? when : "",
-        json_is_true(json_object_get(status, "overdue")) ? " (OVERDUE)" : "", *pending ? count : "", pending);
-    if (json_is_true(json_object_get(status, "paused")))
+    char *text = rf_format("Updates: %s, %s%s%s%s%s.\n", rf_json_true(status, "automatic") ? "automatic" : "manual",
+                           succeeded ? "last run " : "not run yet", succeeded ? when : "",
+                           rf_json_true(status, "overdue") ? " (OVERDUE)" : "", *pending ? count : "", pending);
+    if (rf_json_true(status, "paused"))
         rf_append(&text, "Automatic updates are paused after a rollback; 'sudo richtfest update' resumes them.\n");
     if (error)
         rf_append(&text, "The last update failed: %s\n", error);

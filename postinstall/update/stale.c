@@ -2,6 +2,7 @@
 #include "postinstall/update/stale.h"
 
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 
@@ -57,12 +58,10 @@ static json_t *stale_names(const char *root, char *(*identify)(const char *proce
 {
     json_t *names = json_object();
     rf_autofree char *proc = rf_format("%s/proc", root);
-    rf_autodir DIR *processes = opendir(proc);
-    for (struct dirent *entry; processes && (entry = readdir(processes));) {
-        rf_autofree char *process = rf_format("%s/%s", proc, entry->d_name);
-        if (!isdigit((unsigned char)entry->d_name[0]) || !maps_deleted_code(process))
+    for (rf_autolisting entry = rf_list_directory(proc); rf_listing_next(&entry);) {
+        if (!isdigit((unsigned char)entry.name[0]) || !maps_deleted_code(entry.path))
             continue;
-        rf_autofree char *name = identify(process);
+        rf_autofree char *name = identify(entry.path);
         if (name && strcmp(name, "richtfest-update") != 0) /* the updater itself, which ends */
             json_object_set_new(names, name, json_true());
     }

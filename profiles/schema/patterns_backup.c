@@ -41,7 +41,7 @@ const struct rf_pattern rf_pattern_hours = {
 
 static char *repository_mistake(const char *text)
 {
-    if (strncmp(text, "sftp:", strlen("sftp:")) == 0 || !strchr(text, '@'))
+    if (rf_starts_with(text, "sftp:") || !strchr(text, '@'))
         return NULL;
     if (text[strcspn(text, ":@/")] == '@')
         return rf_strdup("an SFTP repository starts with `sftp:`; write \"sftp:USER@HOST:PATH\"");
@@ -50,7 +50,7 @@ static char *repository_mistake(const char *text)
 
 static char *spell_repository(const char *text)
 {
-    return strncmp(text, "s3://", strlen("s3://")) == 0 ? rf_format("s3:%s", text + strlen("s3://")) : rf_strdup(text);
+    return rf_starts_with(text, "s3://") ? rf_format("s3:%s", text + strlen("s3://")) : rf_strdup(text);
 }
 
 /* A path has no colon, so the last one precedes the port or, in the short form of SFTP, the path. */
@@ -61,7 +61,7 @@ static char *wrong_port(const char *text)
     if (!digits || !strchr("/", colon[1 + digits]))
         return NULL;
     const long port = strtol(colon + 1, NULL, 10);
-    if (strncmp(text, "sftp:", strlen("sftp:")) == 0 && text[strlen("sftp:")] != '/')
+    if (rf_starts_with(text, "sftp:") && text[strlen("sftp:")] != '/')
         return rf_format("%ld would be a directory; for a port, write \"sftp://USER@HOST:%ld/PATH\", and for the "
                          "directory \"./%ld\"",
                          port, port, port);
@@ -91,7 +91,7 @@ static struct location locate(const char *text)
                  {"sftp://", SFTP, 22},
                  {"sftp:", SFTP, 0}};
     for (size_t i = 0; i < RF_COUNT(forms); i++) {
-        if (strncmp(text, forms[i].prefix, strlen(forms[i].prefix)) != 0)
+        if (!rf_starts_with(text, forms[i].prefix))
             continue;
         struct location at = {forms[i].kind, strchr(forms[i].prefix, '/'), .user = text + strlen(forms[i].prefix)};
         at.host = strrchr(text, '@') ? strrchr(text, '@') + 1 : at.user;

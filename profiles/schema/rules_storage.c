@@ -209,7 +209,7 @@ static void check_network_pool(const struct rf_rule_run *run, size_t index)
             rf_rule_report(
                 run, entry,
                 "an earlier pool has the same directory or LUN, or one contains the other; give each its own");
-    if (pool->kind == RF_POOL_CEPH && pool->user && strncmp(pool->user, "client.", strlen("client.")) == 0)
+    if (pool->kind == RF_POOL_CEPH && pool->user && rf_starts_with(pool->user, "client."))
         rf_rule_report(run, user, "write the name without `client.`");
 }
 

@@ -143,7 +143,7 @@ static char *from_rfc4716(const char *text)
 char *rf_ssh_key_respell(const char *text)
 {
     static const char space[] = " \t\r\n";
-    if (strncmp(text, RF_RFC4716_BEGIN, strlen(RF_RFC4716_BEGIN)) == 0) {
+    if (rf_starts_with(text, RF_RFC4716_BEGIN)) {
         char *line = strlen(text) <= RFC4716_MAX ? from_rfc4716(text) : NULL;
         return line ? line : rf_strdup(text);
     }

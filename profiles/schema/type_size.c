@@ -17,7 +17,7 @@
 static const char *likely_unit(const struct rf_field *field, const char *number)
 {
     const double value = strtod(number, NULL);
-    const bool server = strncmp(field->name, "requires.", strlen("requires.")) == 0;
+    const bool server = rf_starts_with(field->name, "requires.");
     if (value >= (double)(16 * RF_MIB))
         return "B";
     return strcmp(rf_field_key(field), "memory") == 0 && value >= (server ? 2048 : 256) ? "MiB" : "GB";

@@ -6,20 +6,15 @@
 
 #include <string.h>
 
-static bool is(const char *text, const char *word)
-{
-    return text && strcmp(text, word) == 0;
-}
-
 unsigned rf_uplink_families(const struct rf_uplink *uplink)
 {
-    return (is(uplink->address, "none") ? 0 : RF_IPV4) | (is(uplink->address6, "none") ? 0 : RF_IPV6);
+    return (rf_same(uplink->address, "none") ? 0 : RF_IPV4) | (rf_same(uplink->address6, "none") ? 0 : RF_IPV6);
 }
 
 struct rf_uplink rf_uplink_merge(const struct rf_uplink *own, const struct rf_uplink *boot)
 {
     struct rf_uplink merged = *own;
-    if (!own->dns.count && !is(own->address, "dhcp"))
+    if (!own->dns.count && !rf_same(own->address, "dhcp"))
         merged.dns = boot->dns;
     if (own->address || own->address6)
         return merged;
@@ -65,9 +60,9 @@ static void add_number(char **text, const char *name, unsigned number)
 char *rf_uplink_describe(const struct rf_uplink *uplink)
 {
     char *text = NULL;
-    add(&text, "address", is(uplink->address, "dhcp") ? NULL : uplink->address);
+    add(&text, "address", rf_same(uplink->address, "dhcp") ? NULL : uplink->address);
     add(&text, "gateway", uplink->gateway);
-    add(&text, "address6", is(uplink->address6, "auto") ? NULL : uplink->address6);
+    add(&text, "address6", rf_same(uplink->address6, "auto") ? NULL : uplink->address6);
     add(&text, "gateway6", uplink->gateway6);
     add_list(&text, "extra addresses", &uplink->extra_addresses);
     add_list(&text, "DNS", &uplink->dns);

@@ -12,7 +12,7 @@
 
 static const char *after(const char *text, const char *prefix)
 {
-    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
+    return rf_starts_with(text, prefix) ? text + strlen(prefix) : text;
 }
 
 static void remove_characters(char *text, const char *unwanted)

@@ -40,7 +40,7 @@ static const struct rf_lookalike lookalikes[] = {
 const struct rf_lookalike *rf_lookalike_at(const char *text)
 {
     for (size_t i = 0; (unsigned char)*text >= 0xC0 && i < RF_COUNT(lookalikes); i++)
-        if (strncmp(text, lookalikes[i].utf8, strlen(lookalikes[i].utf8)) == 0)
+        if (rf_starts_with(text, lookalikes[i].utf8))
             return &lookalikes[i];
     return NULL;
 }

@@ -239,21 +239,13 @@ bool rf_arrays_well(const json_t *arrays)
     return true;
 }
 
-static bool has_name(const json_t *arrays, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(arrays); i++)
-        if (strcmp(rf_json_string(json_array_get(arrays, i), "name"), name) == 0)
-            return true;
-    return false;
-}
-
 /* Where there are two of them, one may only lack its name yet: udev gives it. */
 char *rf_arrays_absent_text(const json_t *arrays)
 {
     static const char *const names[] = {"system", "data"};
     char *text = rf_strdup("");
     for (size_t i = 0; json_array_size(arrays) < RF_COUNT(names) && i < RF_COUNT(names); i++)
-        if (!has_name(arrays, names[i]))
+        if (!rf_json_find(arrays, "name", names[i]))
             rf_append(&text,
                       "array %s is missing: no member was found, or it was stopped manually (try `mdadm --assemble "
                       "--scan`)\n",
@@ -269,7 +261,7 @@ static char *resync_text(const json_t *resync)
     if (is_held_up(resync))
         return rf_strdup(", rebuild frozen: run `richtfest apply --node` to resume it");
     char *text = rf_format("  %s", rf_json_string(resync, "action"));
-    if (json_is_true(json_object_get(resync, "waits"))) {
+    if (rf_json_true(resync, "waits")) {
         rf_append(&text, " waiting for another array");
         return text;
     }

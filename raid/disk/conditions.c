@@ -12,11 +12,6 @@
 
 enum { SCSI_MODEL_LENGTH = 16 };
 
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 /* Each check returns why the disk does not match, or NULL. */
 
 static char *check_identity(const rf_profile *profile, const struct rf_disk *disk)
@@ -36,9 +31,9 @@ static char *check_pool(const rf_profile *profile, const struct rf_disk *disk)
 
 static char *check_use(const rf_profile *profile, const struct rf_disk *disk)
 {
-    if (!disk->in_use || starts_with(disk->in_use, RF_USE_HOLDER))
+    if (!disk->in_use || rf_starts_with(disk->in_use, RF_USE_HOLDER))
         return NULL;
-    bool never = starts_with(disk->in_use, RF_USE_UNREADABLE) || starts_with(disk->in_use, RF_USE_MEDIUM);
+    bool never = rf_starts_with(disk->in_use, RF_USE_UNREADABLE) || rf_starts_with(disk->in_use, RF_USE_MEDIUM);
     if (!never && rf_disk_member(profile->node.id, disk))
         return NULL;
     return never ? rf_strdup(disk->in_use) : rf_format("in use: %s", disk->in_use);

@@ -41,7 +41,7 @@ const struct rf_holder_kind *rf_holder_kind(const struct rf_volume *volume)
     for (; row->kind; row++) {
         if (strcmp(row->kind, volume->kind) != 0)
             continue;
-        if (!row->prefix || strncmp(volume->uuid ? volume->uuid : "", row->prefix, strlen(row->prefix)) == 0)
+        if (!row->prefix || rf_starts_with(volume->uuid ? volume->uuid : "", row->prefix))
             break;
     }
     return row;
@@ -138,8 +138,7 @@ bool rf_holder_is_silent(const struct rf_volume *volume)
 {
     static const char *const silent[] = {"clear", "inactive", "readonly", "read-auto"};
     for (size_t i = 0; volume->state && i < RF_COUNT(silent); i++)
-        if (strlen(silent[i]) == strcspn(volume->state, ",") &&
-            strncmp(volume->state, silent[i], strlen(silent[i])) == 0)
+        if (strlen(silent[i]) == strcspn(volume->state, ",") && rf_starts_with(volume->state, silent[i]))
             return true;
     return false;
 }

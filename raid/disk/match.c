@@ -39,11 +39,6 @@ unsigned rf_disk_member(const char *node_id, const struct rf_disk *disk)
     return 0;
 }
 
-static bool starts_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 char *rf_pool_id(const char *node_id, const char *pool)
 {
     return rf_format("%s/pool/%s", node_id, pool);
@@ -53,7 +48,7 @@ const char *rf_disk_pool_name(const char *node_id, const struct rf_disk *disk)
 {
     for (size_t i = 0; i < disk->partitions_count; i++) {
         const char *name = disk->partitions[i].name;
-        if (!name || !starts_with(name, RF_POOL_ARRAY_PREFIX))
+        if (!name || !rf_starts_with(name, RF_POOL_ARRAY_PREFIX))
             continue;
         rf_autofree char *id = rf_pool_id(node_id, name + strlen(RF_POOL_ARRAY_PREFIX));
         if (rf_disk_member(id, disk))
@@ -178,7 +173,7 @@ static char *medium_advice(const rf_profile *profile, const struct rf_match *mat
 {
     for (size_t i = 0; i < match->count; i++) {
         struct rf_disk disk = *match->rows[i].disk;
-        if (!disk.in_use || !starts_with(disk.in_use, RF_USE_MEDIUM))
+        if (!disk.in_use || !rf_starts_with(disk.in_use, RF_USE_MEDIUM))
             continue;
         disk.in_use = NULL;
         rf_autofree char *reason = rf_disk_mismatch(profile, &disk, true);

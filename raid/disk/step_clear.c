@@ -49,7 +49,7 @@ static int check_findings(const struct rf_consent *consent, const struct rf_disk
 static int check_usage(const struct rf_disk *disk, rf_error **err)
 {
     rf_autofree char *usage = rf_disk_usage("", disk->name);
-    if (!usage || strncmp(usage, RF_USE_HOLDER, strlen(RF_USE_HOLDER)) == 0)
+    if (!usage || rf_starts_with(usage, RF_USE_HOLDER))
         return 0;
     return rf_fail(err, RF_BAD_MACHINE, "%s is in use (%s); nothing was stopped or written", disk->path, usage);
 }

@@ -25,7 +25,7 @@ bool rf_disk_is_whole(const char *name)
         return wanted && strcmp(wanted, "1") == 0;
     }
     for (size_t i = 0; i < RF_COUNT(virtual_prefixes); i++)
-        if (strncmp(name, virtual_prefixes[i], strlen(virtual_prefixes[i])) == 0)
+        if (rf_starts_with(name, virtual_prefixes[i]))
             return false;
     return true;
 }
@@ -57,7 +57,7 @@ static char *udev_value(const char *record, const char *key)
 {
     rf_autofree char *wanted = rf_format("E:%s=", key);
     for (const char *line = record; line && *line; line = strchr(line, '\n'), line += line != NULL)
-        if (strncmp(line, wanted, strlen(wanted)) == 0) {
+        if (rf_starts_with(line, wanted)) {
             const char *value = line + strlen(wanted);
             return rf_clean_text(rf_format("%.*s", (int)strcspn(value, "\n"), value));
         }
@@ -116,7 +116,7 @@ static char *model_of(const char *sysroot, const char *name, const char *record)
     rf_autofree char *full = udev_decoded(record, "ID_MODEL_ENC");
     if (!model)
         return udev_value(record, "ID_MODEL");
-    return full && strncmp(full, model, strlen(model)) == 0 ? RF_STEAL(full) : RF_STEAL(model);
+    return full && rf_starts_with(full, model) ? RF_STEAL(full) : RF_STEAL(model);
 }
 
 /* The first row whose text stands in the device's path in /sys: USB bridges hang SCSI disks below an usb path, and libata

@@ -7,11 +7,6 @@
 
 #include <string.h>
 
-static bool same(const char *left, const char *right)
-{
-    return left && right && strcmp(left, right) == 0;
-}
-
 static bool differ(const char *left, const char *right)
 {
     return left && right && strcmp(left, right) != 0;
@@ -20,14 +15,14 @@ static bool differ(const char *left, const char *right)
 /* What was not known when the machine was recorded (udev may have been late) is not compared. */
 static bool fits(const char *wanted, const char *has)
 {
-    return !wanted || same(wanted, has);
+    return !wanted || rf_same(wanted, has);
 }
 
 bool rf_disk_answers_to(const struct rf_disk *wanted, enum rf_disk_qualifier qualifier, const struct rf_disk *disk)
 {
     const bool needs_path = qualifier == RF_QUALIFIER_PATH || (!wanted->serial && !wanted->wwn);
     return fits(wanted->serial, disk->serial) && fits(wanted->wwn, disk->wwn) &&
-           (!needs_path || same(wanted->by_path, disk->by_path));
+           (!needs_path || rf_same(wanted->by_path, disk->by_path));
 }
 
 enum rf_disk_qualifier rf_disk_qualifier(const rf_machine *machine, const struct rf_disk *disk)
@@ -39,7 +34,7 @@ enum rf_disk_qualifier rf_disk_qualifier(const rf_machine *machine, const struct
             continue;
         if (disk->by_path && rf_disk_answers_to(disk, RF_QUALIFIER_NONE, other))
             return RF_QUALIFIER_PATH;
-        if (disk->wwn && same(disk->serial, other->serial))
+        if (disk->wwn && rf_same(disk->serial, other->serial))
             qualifier = RF_QUALIFIER_WWN;
     }
     return qualifier;
@@ -50,21 +45,21 @@ static bool is_placeholder(const char *wwn)
 {
     const char *prefix_end = strpbrk(wwn, "x."); /* "0x", "eui.", "uuid." */
     const char *digits = prefix_end ? prefix_end + 1 : wwn;
-    return !digits[strspn(digits, "0-")] || !digits[strspn(digits, "fF-")] || same(digits, "5000000000000000");
+    return !digits[strspn(digits, "0-")] || !digits[strspn(digits, "fF-")] || rf_same(digits, "5000000000000000");
 }
 
 static bool supports_multipath(const struct rf_disk *disk)
 {
-    return same(disk->transport, "fc") || same(disk->transport, "iscsi") || same(disk->transport, "sas");
+    return rf_same(disk->transport, "fc") || rf_same(disk->transport, "iscsi") || rf_same(disk->transport, "sas");
 }
 
 /* On a multipath transport the WWN alone decides: an array may report the serial number of the controller in use. */
 static bool look_like_one_disk(const struct rf_disk *left, const struct rf_disk *right)
 {
     const bool multipath = supports_multipath(left) || supports_multipath(right);
-    if (same(left->wwn, right->wwn) && !is_placeholder(left->wwn))
+    if (rf_same(left->wwn, right->wwn) && !is_placeholder(left->wwn))
         return multipath || !differ(left->serial, right->serial);
-    return multipath && same(left->serial, right->serial) && !differ(left->wwn, right->wwn);
+    return multipath && rf_same(left->serial, right->serial) && !differ(left->wwn, right->wwn);
 }
 
 bool rf_disk_conflicts(const rf_machine *machine, const struct rf_disk *disk, const struct rf_disk *other)
@@ -79,7 +74,7 @@ bool rf_disk_has_lookalike(const rf_machine *machine, const struct rf_disk *disk
         const struct rf_disk *other = &machine->disks[i];
         if (other == disk || differ(disk->wwn, other->wwn))
             continue;
-        if (same(disk->wwn, other->wwn) || !differ(disk->serial, other->serial))
+        if (rf_same(disk->wwn, other->wwn) || !differ(disk->serial, other->serial))
             return true;
     }
     return false;
@@ -90,7 +85,7 @@ static bool is_shared(const rf_machine *machine, const struct rf_disk *disk, con
     for (size_t i = 0; machine && i < machine->disks_count; i++) {
         const struct rf_disk *other = &machine->disks[i];
         if (other != disk &&
-            (same(name, other->serial) || rf_wwn_equal(name, other->wwn) || same(name, other->by_path)))
+            (rf_same(name, other->serial) || rf_wwn_equal(name, other->wwn) || rf_same(name, other->by_path)))
             return true;
     }
     return false;
@@ -135,5 +130,5 @@ char *rf_disk_label_in(const rf_machine *machine, const struct rf_disk *disk)
 
 bool rf_disks_share_a_drive(const struct rf_disk *one, const struct rf_disk *other)
 {
-    return same(one->transport, "nvme") && same(other->transport, "nvme") && same(one->serial, other->serial);
+    return rf_same(one->transport, "nvme") && rf_same(other->transport, "nvme") && rf_same(one->serial, other->serial);
 }

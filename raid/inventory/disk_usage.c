@@ -119,7 +119,7 @@ static int weight(const char *usage)
 {
     static const char *const order[] = {RF_USE_MEDIUM, RF_USE_MOUNTED, RF_USE_SWAP, RF_USE_ATTACHED, RF_USE_HOLDER};
     for (size_t i = 0; usage && i < RF_COUNT(order); i++)
-        if (strncmp(usage, order[i], strlen(order[i])) == 0)
+        if (rf_starts_with(usage, order[i]))
             return (int)i;
     return RF_COUNT(order);
 }

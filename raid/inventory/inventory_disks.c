@@ -56,7 +56,7 @@ static bool is_of_a_pool(const char *sysroot, const char *name)
                      *real = realpath(session, NULL);
     rf_autofree char *initiator =
         real ? rf_sys_text("", "%s/iscsi_session%s/initiatorname", real, strrchr(real, '/')) : NULL;
-    return initiator && strncmp(initiator, RF_POOL_INITIATOR, strlen(RF_POOL_INITIATOR)) == 0;
+    return initiator && rf_starts_with(initiator, RF_POOL_INITIATOR);
 }
 
 void rf_inventory_disks(const char *sysroot, rf_machine *machine)
@@ -73,7 +73,7 @@ void rf_inventory_disks(const char *sysroot, rf_machine *machine)
         if (*sysroot)
             continue;
         probe_disk(disk);
-        if (!disk->in_use || strncmp(disk->in_use, RF_USE_HOLDER, strlen(RF_USE_HOLDER)) == 0)
+        if (!disk->in_use || rf_starts_with(disk->in_use, RF_USE_HOLDER))
             look_for_pools(sysroot, disk);
     }
 }
@@ -131,7 +131,7 @@ static void add_volume(const char *sysroot, rf_machine *machine, const char *nam
     volume->uuid = rf_sys_text(sysroot, "/sys/block/%s/dm/uuid", name);
     volume->state = array_state(sysroot, name);
     /* A pool's volumes hold guests' disks, and reading one hangs while its iSCSI server does. */
-    if (*sysroot || (volume->map && strncmp(volume->map, RF_POOL_GROUP, strlen(RF_POOL_GROUP)) == 0))
+    if (*sysroot || (volume->map && rf_starts_with(volume->map, RF_POOL_GROUP)))
         return;
     if (!volume->uuid)
         volume->uuid = array_uuid(name);
@@ -148,7 +148,7 @@ static const char *volume_kind(const char *name)
         const char *prefix, *kind;
     } kinds[] = {{"md", "md"}, {"dm-", "dm"}, {"bcache", "bcache"}, {"drbd", "drbd"}};
     for (size_t i = 0; i < RF_COUNT(kinds); i++)
-        if (strncmp(name, kinds[i].prefix, strlen(kinds[i].prefix)) == 0)
+        if (rf_starts_with(name, kinds[i].prefix))
             return kinds[i].kind;
     return NULL;
 }

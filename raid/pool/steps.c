@@ -121,8 +121,7 @@ static void adopt(struct rf_step *step, const char *pool, unsigned lane)
 
 static bool is_available(const struct rf_disk_pool *pool, const rf_machine *machine)
 {
-    return json_is_true(
-        json_object_get(json_object_get(json_object_get(machine->node, "pools"), pool->asked->name), "available"));
+    return rf_json_true(json_object_get(json_object_get(machine->node, "pools"), pool->asked->name), "available");
 }
 
 static void add_start(const struct rf_disk_pool *pool, const rf_machine *machine, rf_plan *plan)

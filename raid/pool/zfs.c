@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/installed.h"
+#include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/run/argv.h"
 #include "base/tools/pool_mount.h"
@@ -18,11 +19,6 @@ static const char *const vdev_types[] = {[RF_LEVEL_SINGLE] = NULL,
                                          [RF_LEVEL_RAID10] = "mirror",
                                          [RF_LEVEL_RAID5] = "raidz1",
                                          [RF_LEVEL_RAID6] = "raidz2"};
-
-static bool has(const json_t *vdev, const char *key, const char *value)
-{
-    return strcmp(rf_json_string(vdev, key) ?: "", value) == 0;
-}
 
 static enum rf_probe module_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
@@ -93,7 +89,7 @@ json_t *rf_zfs_in_sync(const char *pool, const json_t *before)
     const char *name;
     json_object_foreach(json_object_get(status, "vdevs"), name, vdev)
     {
-        if (has(vdev, "state", "ONLINE") &&
+        if (rf_json_is(vdev, "state", "ONLINE") &&
             (!before || !rf_zpool_resilvers(status) || lists(before, json_object_get(vdev, "path"))))
             json_array_append(devices, json_object_get(vdev, "path"));
     }
@@ -108,9 +104,9 @@ static bool has_shape(const json_t *status, const struct rf_pool *pool)
     json_t *vdev;
     json_object_foreach(json_object_get(status, "vdevs"), name, vdev)
     {
-        disks += has(vdev, "vdev_type", "disk") && has(vdev, "class", "normal");
-        disks -= has(vdev, "vdev_type", "replacing");
-        groups += type && strncmp(name, type, strlen(type)) == 0;
+        disks += rf_json_is(vdev, "vdev_type", "disk") && rf_json_is(vdev, "class", "normal");
+        disks -= rf_json_is(vdev, "vdev_type", "replacing");
+        groups += type && rf_starts_with(name, type);
     }
     return disks == pool->count && groups == (pool->level == RF_LEVEL_RAID10 ? disks / 2 : type != NULL);
 }
@@ -138,7 +134,7 @@ static enum rf_probe cached_probe(struct rf_step_env *env, const void *arg, rf_e
     rf_autofree char *value = NULL;
     if (rf_run_output(env->runner, RF_ARGV("zfs", "get", "-Hovalue", "direct", layout->images.group), &value, err) < 0)
         return RF_PROBE_ERROR;
-    return strncmp(value, "disabled", strlen("disabled")) == 0 ? RF_PROBE_DONE : RF_PROBE_TODO;
+    return rf_starts_with(value, "disabled") ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
 static int cached_apply(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -159,7 +155,7 @@ static const json_t *lost_vdev(const json_t *status, const struct rf_layout_disk
     json_t *vdev;
     json_object_foreach(json_object_get(status, "vdevs"), name, vdev)
     {
-        if (has(vdev, "path", rf_separate_device(disk)) && !has(vdev, "state", "ONLINE"))
+        if (rf_json_is(vdev, "path", rf_separate_device(disk)) && !rf_json_is(vdev, "state", "ONLINE"))
             return vdev;
     }
     return NULL;
@@ -183,7 +179,7 @@ static int replace_apply(struct rf_step_env *env, const void *disk, rf_error **e
 static bool has_returned(const json_t *status, const struct rf_layout_disk *disk)
 {
     const json_t *vdev = disk->committed ? lost_vdev(status, disk) : NULL;
-    return vdev && !has(vdev, "state", "FAULTED") && !has(vdev, "state", "OFFLINE");
+    return vdev && !rf_json_is(vdev, "state", "FAULTED") && !rf_json_is(vdev, "state", "OFFLINE");
 }
 
 /* An idle pool does not notice a lost disk, and keeps its device open. */

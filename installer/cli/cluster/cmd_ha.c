@@ -79,14 +79,14 @@ static int agent(const struct rf_subcommand *self, int argc, char **argv)
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autoerror rf_error *error = NULL;
     unsigned minor;
-    if (argc == 3 && rf_ha_same(argv[1], "publish"))
+    if (argc == 3 && rf_same(argv[1], "publish"))
         return rf_record_publish(runner, argv[2], &error) < 0 ? rf_say_error(RF_STEAL(error)) : RF_OK;
     if (argc != 4 || !read_minor(argv[3], &minor))
         return rf_say_usage(self, "expected an action, a guest and a DRBD minor number");
-    const bool start = rf_ha_same(argv[1], "start");
-    if (rf_ha_same(argv[1], "monitor"))
+    const bool start = rf_same(argv[1], "start");
+    if (rf_same(argv[1], "monitor"))
         return rf_agent_monitor(runner, argv[2]) ? OCF_SUCCESS : OCF_NOT_RUNNING;
-    if (!start && !rf_ha_same(argv[1], "stop"))
+    if (!start && !rf_same(argv[1], "stop"))
         return rf_say_usage(self, "unknown action %s", argv[1]);
     const int outcome = start ? rf_agent_start(runner, argv[2], minor, &error) : rf_agent_stop(runner, argv[2], &error);
     return ocf_result(outcome, error);

@@ -60,7 +60,7 @@ static void print_lost(const char *host)
     json_t *guest;
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, guest)
     {
-        if (!json_object_get(guest, "lost") || strcmp(rf_json_string(guest, "node"), host) != 0)
+        if (!json_object_get(guest, "lost") || !rf_json_is(guest, "node", host))
             continue;
         const char *standby = rf_json_string(guest, "standby"), *pool = rf_json_string(guest, "pool");
         if (pool)

@@ -74,7 +74,7 @@ static char *without_admin(const char *text, const rf_node *stored, const char *
 
 static bool has_unfinished_run(const struct rf_fleet_node *node)
 {
-    return json_is_true(json_object_get(node->row, "pending")) || !json_is_true(json_object_get(node->row, "applied"));
+    return rf_json_true(node->row, "pending") || !rf_json_true(node->row, "applied");
 }
 
 /* A profile without the admin is applied again, because its last run may not have got far enough. A member that still
@@ -151,7 +151,7 @@ static void list_guests_that_start(const struct rf_fleet_node *node)
     const json_t *guests = json_object_get(node->row, "guests");
     rf_autofree char *names = NULL;
     for (size_t i = 0; i < json_array_size(guests); i++)
-        if (strcmp(rf_json_string(json_array_get(guests, i), "state") ?: "", "shut off") == 0)
+        if (rf_json_is(json_array_get(guests, i), "state", "shut off"))
             rf_append(&names, " %s", rf_json_string(json_array_get(guests, i), "name") ?: "?");
     if (names)
         fprintf(stderr, "%s: these guests are off, and will be started:%s\n", node->id, names);

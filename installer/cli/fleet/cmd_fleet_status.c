@@ -54,21 +54,13 @@ static int add_month(struct rf_fleet_command *command, rf_error **err)
     return failed;
 }
 
-static bool lists(const json_t *entries, const char *key)
-{
-    for (size_t i = 0; i < json_array_size(entries); i++)
-        if (strcmp(rf_json_string(json_array_get(entries, i), "key") ?: "", key) == 0)
-            return true;
-    return false;
-}
-
 /* A mistyped fingerprint works nowhere. */
 static void warn_if_unknown(const struct rf_fleet *fleet, const char *key)
 {
     for (const struct rf_fleet_node *node = fleet->nodes; node < fleet->nodes + fleet->count; node++)
-        if (lists(node->keys, key) || lists(json_object_get(node->row, "admins"), key) ||
-            lists(json_object_get(node->trusted, "keys"), key) ||
-            lists(json_object_get(node->trusted, "disabled"), key))
+        if (rf_json_find(node->keys, "key", key) || rf_json_find(json_object_get(node->row, "admins"), "key", key) ||
+            rf_json_find(json_object_get(node->trusted, "keys"), "key", key) ||
+            rf_json_find(json_object_get(node->trusted, "disabled"), "key", key))
             return;
     fprintf(stderr,
             "richtfest: warning: %s is unknown to the selected profiles and the nodes that answered; check the "

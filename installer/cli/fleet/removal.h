@@ -24,7 +24,7 @@ static inline bool is_exposed(const struct removal *self, const struct rf_fleet_
 
 static inline bool follows_leader(const struct rf_fleet_node *node)
 {
-    return json_object_size(node->peers) && !json_is_true(json_object_get(node->row, "leader"));
+    return json_object_size(node->peers) && !rf_json_true(node->row, "leader");
 }
 
 /* Remembers where the key works although the secrets were replaced, so that they are replaced again later. */

@@ -10,8 +10,7 @@ static bool covers(const struct rf_fleet_node *member, const struct rf_fleet_nod
 {
     if (member == node || rf_fleet_has_own_repository(node))
         return member == node;
-    return !rf_fleet_has_own_repository(member) ||
-           (follows_leader(node) && !json_is_true(json_object_get(node->row, "backs_up")));
+    return !rf_fleet_has_own_repository(member) || (follows_leader(node) && !rf_json_true(node->row, "backs_up"));
 }
 
 static bool revokes_itself(const struct rf_fleet_node *node)
@@ -39,9 +38,9 @@ static void add_member(const struct removal *self, const struct rf_fleet_node *n
         return;
     rf_autofree char *mark = rf_fleet_state_path(&self->command.fleet, member->id, self->mark);
     secrets->outdated |= rf_exists(mark) || (rf_fleet_row_alert(member->row, "backup-key/unchanged") &&
-                                             !json_is_true(json_object_get(member->row, "backup_read_only")));
+                                             !rf_json_true(member->row, "backup_read_only"));
     secrets->replaced |= json_is_true(former);
-    secrets->led |= revokes_itself(member) && json_is_true(json_object_get(member->row, "fleet"));
+    secrets->led |= revokes_itself(member) && rf_json_true(member->row, "fleet");
 }
 
 static struct secrets secrets_of(const struct removal *self, const struct rf_fleet_node *node)

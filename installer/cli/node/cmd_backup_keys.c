@@ -136,7 +136,7 @@ static int log_in(rf_error **err)
         rf_backup_finish_rotation(&command.backup, err) < 0 || check_copy(&command.backup, err) < 0)
         return -1;
     rf_autojson json_t *findings = rf_survey_findings(model);
-    if (json_is_true(json_object_get(findings, "on_node")))
+    if (rf_json_true(findings, "on_node"))
         fputs("Warning: the repository is on the node's own disks and would be lost with them.\n", stderr);
     printf("%s is ready and holds %zu backups; now run 'richtfest state export' and keep the file off this node\n",
            model->profile->backup.repository, json_array_size(command.backup.snapshots));

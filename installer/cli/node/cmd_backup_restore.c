@@ -67,11 +67,11 @@ static void print_snapshots(const json_t *snapshots)
         const char *guest = rf_json_string(snapshot, "guest"), *node = rf_json_string(snapshot, "node");
         rf_autofree char *id = rf_format("%.8s", rf_json_string(snapshot, "id"));
         rf_autofree char *owner = guest ? rf_strdup(guest) : rf_format("node %s", node ? node : "?");
-        if (json_is_true(json_object_get(snapshot, "other_disk")))
+        if (rf_json_true(snapshot, "other_disk"))
             rf_append(&owner, " (another disk)");
-        if (json_is_true(json_object_get(snapshot, "future")))
+        if (rf_json_true(snapshot, "future"))
             rf_append(&owner, " (dated in the future)");
-        if (json_is_true(json_object_get(snapshot, "abandoned")))
+        if (rf_json_true(snapshot, "abandoned"))
             rf_append(&owner, " (by its former host, after a failover)");
         print_row(id, snapshot, owner);
     }

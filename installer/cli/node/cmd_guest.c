@@ -39,10 +39,10 @@ static void print_guest(const json_t *guest)
            or_dash(rf_json_string(guest, "recipe")), rf_json_string(guest, "state"),
            (int)rf_json_integer(guest, "cores", 0), memory, disk, or_dash(rf_json_string(guest, "address")),
            (int)rf_json_integer(guest, "snapshots", 0),
-           json_is_true(json_object_get(guest, "in_profile")) ? "" : "  kept: not in the profile",
+           rf_json_true(guest, "in_profile") ? "" : "  kept: not in the profile",
            rf_json_string(guest, "lan") ? "  at " : "",
            rf_json_string(guest, "lan") ? rf_json_string(guest, "lan") : "",
-           json_is_true(json_object_get(guest, "restart_needed")) ? "  changed: restart required" : "");
+           rf_json_true(guest, "restart_needed") ? "  changed: restart required" : "");
 }
 
 static int list_guests(bool json, rf_error **err)
@@ -231,7 +231,7 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_usage(self, "expected a guest and an optional snapshot name");
     options.guest = words[0];
     options.name = count == 2 ? words[1] : NULL;
-    const bool own = options.name && strncmp(options.name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) == 0;
+    const bool own = options.name && rf_starts_with(options.name, RF_SNAPSHOT_PREFIX);
     if (own && !options.delete)
         return rf_say_usage(
             self, "'%s': this prefix is reserved for automatic snapshots, which the node removes; choose another name",

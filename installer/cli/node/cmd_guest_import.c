@@ -112,7 +112,7 @@ static void warn_of_snapshots(const struct rf_node_guest *guest, const char *con
 {
     rf_autofree char *pool = rf_node_path(guest->node, RF_POOL_DIR "/%s.before-", guest->asked->name);
     rf_autofree char *path = realpath(files[0], NULL);
-    const bool kept = path && strncmp(path, pool, strlen(pool)) == 0;
+    const bool kept = path && rf_starts_with(path, pool);
     rf_autofree char *names = kept ? rf_snapshot_names_in(RF_ARGV(path)) : NULL;
     if (names)
         fprintf(stderr, "warning: these snapshots were not imported, and exist only in the kept files: %s\n", names);

@@ -63,7 +63,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (rf_node_profile(&profile, &others, &error) < 0)
         return rf_say_error(error);
     rf_autofree char *array = array_name(argv[2]), *component = argc > 3 ? rf_md_component("", argv[3]) : NULL;
-    const bool pooled = strncmp(array, RF_POOL_ARRAY_PREFIX, strlen(RF_POOL_ARRAY_PREFIX)) == 0;
+    const bool pooled = rf_starts_with(array, RF_POOL_ARRAY_PREFIX);
     const struct rf_pool *pool = pooled ? rf_profile_pool(profile, array + strlen(RF_POOL_ARRAY_PREFIX)) : NULL;
     if (pool && rf_pool_available("", pool->name))
         rf_pool_record(pool, NULL); /* the next run tries again */

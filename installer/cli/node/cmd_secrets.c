@@ -31,7 +31,7 @@ static const struct rf_option known[] = {
 /* The sealed recovery key "storage/ARRAY" or "storage/pool-NAME.N"; NULL if there is none. The caller frees it. */
 static char *recovery_key(const char *name)
 {
-    const bool storage = strncmp(name, STORAGE, strlen(STORAGE)) == 0 && !strchr(name + strlen(STORAGE), '/');
+    const bool storage = rf_starts_with(name, STORAGE) && !strchr(name + strlen(STORAGE), '/');
     rf_autofree char *array =
         storage ? rf_format("%s/%s", strchr(name, '.') ? RF_POOL_DISKS : RF_ARRAY_DIR, name + strlen(STORAGE)) : NULL;
     rf_autorunner rf_runner *runner = rf_runner_real();

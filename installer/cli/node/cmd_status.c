@@ -102,7 +102,7 @@ static int show(const rf_profile *profile, bool as_json, bool cluster, bool reco
     } else {
         print_text(status);
     }
-    return json_is_true(json_object_get(status, "healthy")) ? RF_OK : RF_FAILED;
+    return rf_json_true(status, "healthy") ? RF_OK : RF_FAILED;
 }
 
 static json_t *ask_again(void *profile, rf_error **err)

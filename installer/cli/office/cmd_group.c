@@ -39,9 +39,9 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
 
 static const char *outcome(const json_t *result)
 {
-    if (json_is_true(json_object_get(result, "created")))
+    if (rf_json_true(result, "created"))
         return "created";
-    return json_is_true(json_object_get(result, "deleted")) ? "deleted" : "updated";
+    return rf_json_true(result, "deleted") ? "deleted" : "updated";
 }
 
 static int change(const struct rf_subcommand *self, int argc, char **argv)

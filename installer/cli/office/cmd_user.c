@@ -23,7 +23,7 @@ static const char *state_of(const json_t *user)
                                             {"disabled", "disabled"}, {"expired", "ended"},
                                             {"locked", "locked"},     {"password_expired", "expired"}};
     for (size_t i = 0; i < RF_COUNT(states); i++)
-        if (json_is_true(json_object_get(user, states[i][0])))
+        if (rf_json_true(user, states[i][0]))
             return states[i][1];
     return "enabled";
 }

@@ -68,10 +68,7 @@ int rf_user_finish(const rf_node_model *model, json_t *result, const struct rf_u
 
 char *rf_user_joined(const json_t *names)
 {
-    char *text = rf_strdup("");
-    for (size_t i = 0; i < json_array_size(names); i++)
-        rf_append(&text, "%s%s", i ? ", " : "", json_string_value(json_array_get(names, i)) ?: "");
-    return text;
+    return rf_json_join(names, ", ") ?: rf_strdup("");
 }
 
 int rf_user_width(const char *text, int columns)

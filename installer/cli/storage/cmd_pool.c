@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest pool list, login, start, prune and forget. */
 #include "base/core/file.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/tools/pool_mount.h"
@@ -25,7 +26,6 @@
 #include "raid/pool/separate.h"
 #include "raid/pool/start.h"
 
-#include <glob.h>
 #include <limits.h>
 #include <string.h>
 
@@ -190,7 +190,7 @@ static int prune_pool(const struct rf_on_node *node, const char *pool, const str
     }
     for (size_t i = 0; i < json_array_size(orphans); i++) {
         const char *path = json_string_value(json_array_get(orphans, i));
-        const bool unlinked = strncmp(path, "/dev/", strlen("/dev/")) == 0;
+        const bool unlinked = rf_starts_with(path, "/dev/");
         if (options->yes && (unlinked ? rf_pool_remove_volume(record, path, err) : rf_image_remove(path, err)) < 0)
             return -1;
         printf("%s %s\n", options->yes ? "deleted" : "would delete", path);
@@ -225,13 +225,11 @@ static int refuse_remaining(const json_t *record, const char *pool, rf_error **e
     const bool files = available && !rf_pool_ops_of(record)->volumes && !rf_pool_shared(record);
     rf_autofree char *pattern = rf_format("%s/%s/" RF_POOL_IMAGES "/*", available ? RF_POOLS_DIR : RF_POOL_LINKS, pool);
     rf_autofree char *list = NULL;
-    RF_CLEANUP(globfree) glob_t found = {0};
-    glob(pattern, 0, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc; i++) {
+    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);) {
         char volume[PATH_MAX] = "";
-        const bool link = readlink(found.gl_pathv[i], volume, sizeof(volume) - 1) > 0;
+        const bool link = readlink(found.path, volume, sizeof(volume) - 1) > 0;
         if (link || files)
-            rf_append(&list, "%s%s", list ? ", " : "", strrchr(found.gl_pathv[i], '/') + 1);
+            rf_append(&list, "%s%s", list ? ", " : "", found.name);
         if (link)
             rf_append(&list, " (%s)", volume);
     }

@@ -58,8 +58,7 @@ static int read_given(const char *option, const char *path, char **ret_text, siz
     rf_autoerror rf_error *error = NULL;
     if (!path || rf_read_file(path, RF_CA_MAX, ret_text, ret_size, &error) == 0)
         return 0;
-    rf_autofree char *why = rf_error_text(error);
-    return rf_fail(err, RF_USAGE, "--%s: %s", option, why);
+    return rf_fail_from(err, RF_USAGE, error, "--%s", option);
 }
 
 /* Fills the members of `delivery` that restrict or authorize the delivery of the profile. */
@@ -111,10 +110,7 @@ static void describe_delivery(const struct rf_customize_options *options)
 static bool has_payload(const json_t *manifest, const char *path)
 {
     const json_t *payloads = json_object_get(manifest, "payloads");
-    for (size_t i = 0; i < json_array_size(payloads); i++)
-        if (strcmp(rf_json_string(json_array_get(payloads, i), "path") ?: "", path) == 0)
-            return true;
-    return false;
+    return rf_json_find(payloads, "path", path) != NULL;
 }
 
 static void warn_of_missing_parts(const rf_node_model *model, const json_t *manifest, rf_problems *warnings)

@@ -277,10 +277,8 @@ static int collect(struct interview *self, answers *given, rf_error **err)
         if (!option && !given->hostname) {
             if (ask(self, i, usual, err) < 0)
                 return -1;
-        } else if (accept_answer(self, i, option ? option : usual, &error) < 0) {
-            rf_autofree char *why = rf_error_text(error);
-            return rf_fail(err, RF_USAGE, "--%s: %s", known[i].name, why);
-        }
+        } else if (accept_answer(self, i, option ? option : usual, &error) < 0)
+            return rf_fail_from(err, RF_USAGE, error, "--%s", known[i].name);
     }
     return 0;
 }

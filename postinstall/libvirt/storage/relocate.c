@@ -139,7 +139,7 @@ static int uses(virDomainPtr domain, const char *path, rf_error **err)
 {
     rf_autojson json_t *disks = rf_domain_disks_in_use(domain, err);
     for (size_t i = 0; i < json_array_size(disks); i++)
-        if (strcmp(rf_json_string(json_array_get(disks, i), "path") ?: "", path) == 0)
+        if (rf_json_is(json_array_get(disks, i), "path", path))
             return 1;
     return disks ? 0 : -1;
 }
