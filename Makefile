@@ -203,11 +203,13 @@ docs docs-check: export RICHTFEST_RECIPES := postinstall/recipes
 docs: $(PROGRAM)
 	$(PROGRAM) docs profile >docs/reference/profile.md
 	$(PROGRAM) docs commands >docs/reference/commands.md
+	$(PROGRAM) docs files >docs/reference/files.md
 	$(PROGRAM) docs profile-schema >docs/reference/profile.schema.json
 
 docs-check: $(PROGRAM)
 	@$(PROGRAM) docs commands | cmp -s - docs/reference/commands.md || \
 	  { echo "docs/reference/commands.md is old: make docs"; exit 1; }
+	@$(PROGRAM) docs files | cmp -s - docs/reference/files.md || { echo "docs/reference/files.md is old: make docs"; exit 1; }
 	@$(PROGRAM) docs profile | cmp -s - docs/reference/profile.md || { echo "docs/reference/profile.md is old: make docs"; exit 1; }
 	@$(PROGRAM) docs profile-schema | cmp -s - docs/reference/profile.schema.json || \
 	  { echo "docs/reference/profile.schema.json is old: make docs"; exit 1; }

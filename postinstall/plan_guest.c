@@ -37,6 +37,7 @@
 #include "postinstall/model/directories.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/network/proxy.h"
@@ -370,18 +371,19 @@ static void add_pools(rf_plan *plan, const struct rf_node_guest *guest)
 {
     static const struct rf_step_ops wait = {.name = "pool-wait", .probe = waited};
     const rf_profile *profile = guest->node->profile;
-    rf_autofree char *journal = rf_location_journal(guest->node->root, guest->asked->name);
     rf_autofree char *resolve = rf_format("Complete or undo the move of %s to another pool", guest->asked->name);
     for (size_t i = 0; i < profile->storage.pools_count; i++) {
         const char *pool = profile->storage.pools[i].name;
         rf_autofree char *title = rf_format("Wait for pool %s", pool), *id = rf_format("pool/%s", pool);
-        if (!uses_pool(guest, pool) && !rf_exists(journal) && !rf_data_disks_left_profile(guest))
+        if (!uses_pool(guest, pool) &&
+            !rf_record_exists(rf_record(guest->node->root, RF_REC_POOL_MOVE, guest->asked->name)) &&
+            !rf_data_disks_left_profile(guest))
             continue;
         struct rf_step *step = add_step(plan, &wait, guest, true, title);
         rf_append(&step->id, "/%s", pool);
         rf_step_after(step, id, true);
     }
-    if (rf_exists(journal))
+    if (rf_record_exists(rf_record(guest->node->root, RF_REC_POOL_MOVE, guest->asked->name)))
         add_step(plan, &rf_step_pool_move, guest, false, resolve);
     rf_autofree char *forget = rf_format("Forget the pools of the removed data disks of %s", guest->asked->name);
     if (rf_data_disks_left_profile(guest))

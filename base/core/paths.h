@@ -28,7 +28,6 @@
 #define RF_BASE_IMAGES RF_POOL_DIR "/base"                    /* guests' base images, from the medium */
 #define RF_BACKUP_WORK_DIR RF_POOL_DIR "/backup"              /* caches and unfinished restores */
 #define RF_CLONE_DIR RF_POOL_DIR "/clone.partial"             /* the export of a running `guest clone` */
-#define RF_CLONE_LOCK RF_RUN_DIR "/clone.lock"                /* held while that is in use */
 #define RF_HA_VOLUMES_DIR RF_POOL_DIR "/replicas"             /* the files below DRBD */
 #define RF_FETCHED_DIR RF_POOL_DIR "/fetched"                 /* 0700: what the node fetched, named by SHA-256 */
 #define RF_ARTEFACTS_HAND RF_POOL_DIR "/artefacts"            /* artefacts that a person placed there */

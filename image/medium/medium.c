@@ -207,3 +207,9 @@ int rf_medium_verify(const char *medium_dir, const struct rf_medium_choice *choi
             return -1;
     return 0;
 }
+
+json_t *rf_medium_manifest_at(const char *medium)
+{
+    rf_autofree char *path = rf_format("%s" RF_MEDIUM_MANIFEST_FILE, medium);
+    return rf_json_load(path, RF_MANIFEST_MAX, NULL);
+}

@@ -75,3 +75,6 @@ int rf_medium_verify(const char *medium_dir, const struct rf_medium_choice *choi
 /* XXH3-128 of a file as 32 hexadecimal digits and a NUL. */
 int rf_xxh3_file(const char *path, char ret_hex[33], void (*progress)(void *data, uint64_t done), void *data,
                  rf_error **err);
+
+/* The manifest of the mounted medium, which the caller owns; NULL if it cannot be read. */
+json_t *rf_medium_manifest_at(const char *medium);

@@ -4,16 +4,16 @@
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "installer/system/private.h"
+#include "postinstall/model/record.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 
 /* {"root": the boot environment with the current state, "trial": the boot counting during which that was recorded} */
-#define HOLDER RF_STATE_DIR "/guest-state.json"
 #define FETCHES "/usr/lib/systemd/system/richtfest-carry.service"
 
-enum { COPY_SECONDS = 3600, HOLDER_MAX = 4096 };
+enum { COPY_SECONDS = 3600 };
 
 static const char *const folders[] = {
     "/etc/libvirt/qemu",           "/etc/libvirt/storage",           "/etc/libvirt/secrets",
@@ -72,15 +72,13 @@ static bool fetches(const char *top, unsigned number)
 
 static json_t *holder(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" HOLDER, root);
-    return rf_json_load(path, HOLDER_MAX, NULL);
+    return rf_record_load(rf_record(root, RF_REC_STATE_HOLDER, NULL));
 }
 
 static int set_holder(const char *root, unsigned number, const char *trial, rf_error **err)
 {
     rf_autojson json_t *json = json_pack("{s:i,s:s}", "root", (int)number, "trial", trial);
-    rf_autofree char *text = rf_json_text(json);
-    return rf_config_file_set(root, HOLDER, text, 0600, err);
+    return rf_record_save(rf_record(root, RF_REC_STATE_HOLDER, NULL), json, err);
 }
 
 unsigned rf_guest_state_holder(const char *root)

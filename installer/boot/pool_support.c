@@ -59,8 +59,7 @@ static int require(const struct system *system, rf_error **err)
 
 int rf_medium_require_pools(const char *medium, rf_error **err)
 {
-    rf_autofree char *path = rf_format("%s" RF_MEDIUM_MANIFEST_FILE, medium);
-    rf_autojson json_t *manifest = rf_json_load(path, RF_MANIFEST_MAX, NULL);
+    rf_autojson json_t *manifest = rf_medium_manifest_at(medium);
     const json_t *packages = json_object_get(json_object_get(manifest, "packages"), "node");
     return packages ? require(&(struct system){.packages = packages}, err) : 0;
 }

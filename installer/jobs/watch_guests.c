@@ -14,6 +14,7 @@
 #include "postinstall/health/outage.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/export_pause.h"
+#include "postinstall/model/record.h"
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/protected.h"
 #include "postinstall/network/renewal.h"
@@ -65,7 +66,7 @@ static void report(const rf_profile *profile, const json_t *news, const json_t *
 static void remove_killed_clone(void)
 {
     rf_autolock struct rf_lock lock = {0};
-    if (rf_exists(RF_CLONE_DIR) && rf_lock_try(RF_CLONE_LOCK, WHAT, &lock, NULL) > 0)
+    if (rf_exists(RF_CLONE_DIR) && rf_record_try_lock(rf_record("", RF_LOCK_CLONE, NULL), WHAT, &lock, NULL) > 0)
         rf_remove_tree(RF_CLONE_DIR, NULL);
 }
 

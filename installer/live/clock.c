@@ -30,7 +30,7 @@ static time_t made(const char *medium)
         return 0;
     if (status.st_mtime)
         return status.st_mtime;
-    rf_autojson json_t *manifest = rf_json_load(path, RF_MANIFEST_MAX, NULL); /* files in an iPXE initrd have no date */
+    rf_autojson json_t *manifest = rf_medium_manifest_at(medium); /* files in an iPXE initrd have no date */
     const char *date = rf_json_string(manifest, "date");
     struct tm parsed = {0};
     return date && strptime(date, "%Y-%m-%dT%H:%M:%SZ", &parsed) ? timegm(&parsed) : 0;

@@ -9,6 +9,7 @@
 #include "installer/run/session.h"
 #include "postinstall/cluster/keys.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/model/record.h"
 #include "postinstall/move/move.h"
 #include "postinstall/operations/pool_move.h"
 
@@ -73,9 +74,9 @@ static int move_from_here(struct rf_step_env *env, const struct rf_move_request 
     rf_autolock struct rf_lock turn = {0};
     rf_autoerror rf_error *error = NULL;
     rf_autofree char *what = rf_format("the move of %s", request->guest);
+    rf_autofree char *path = rf_record_path(rf_record("", RF_LOCK_MOVE, NULL));
     bool try_offline = false;
-    if (rf_make_dirs(RF_RUN_DIR, 0700, err) < 0 ||
-        rf_lock_take(RF_RUN_DIR "/move.lock", what, say_waiting, env, &turn, NULL, err) < 0)
+    if (rf_make_dirs(RF_RUN_DIR, 0700, err) < 0 || rf_lock_take(path, what, say_waiting, env, &turn, NULL, err) < 0)
         return -1;
     if (attempt(env, request, cancelled, &try_offline, &error) == 0)
         return 0;

@@ -7,10 +7,9 @@
 #include "base/core/paths.h"
 #include "base/core/printable.h"
 #include "postinstall/harden/lockout.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
-
-#define ACTORS RF_RUN_DIR "/actors"
 
 enum { FILE_MAX = 65536 };
 
@@ -24,18 +23,16 @@ char *rf_actor_unit(void)
 
 int rf_actor_record(const char *unit, const json_t *actor, rf_error **err)
 {
-    rf_autofree char *path = rf_format(ACTORS "/%s", unit), *text = actor ? rf_json_text(actor) : NULL;
-    if (!actor)
-        return rf_remove_file(path, err);
-    return rf_make_dirs(ACTORS, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    const struct rf_record record = rf_record("", RF_REC_ACTOR, unit);
+    return actor ? rf_record_save(record, actor, err) : rf_record_remove(record, err);
 }
 
 json_t *rf_actor(void)
 {
-    rf_autofree char *unit = rf_actor_unit(), *path = rf_format(ACTORS "/%s", unit), *groups = NULL;
+    rf_autofree char *unit = rf_actor_unit(), *groups = NULL;
     rf_read_file("/proc/self/cgroup", FILE_MAX, &groups, NULL, NULL);
     /* Below user@UID.service, a user can give a scope any name. */
-    json_t *recorded = groups && !strstr(groups, "/user@") ? rf_json_load(path, FILE_MAX, NULL) : NULL;
+    json_t *recorded = groups && !strstr(groups, "/user@") ? rf_record_load(rf_record("", RF_REC_ACTOR, unit)) : NULL;
     if (recorded)
         return recorded;
     rf_autofree char *client = rf_ssh_client("/proc", getpid()),
@@ -48,9 +45,9 @@ json_t *rf_actor_sessions(void)
 {
     json_t *sessions = json_array();
     for (rf_autolisting entry = rf_list_directory("/run/systemd/sessions"); rf_listing_next(&entry);) {
-        rf_autofree char *path = rf_format(ACTORS "/session-%s.scope", entry.name);
-        json_t *actor = rf_json_load(path, FILE_MAX, NULL);
-        json_object_set_new(actor, "unit", json_string(strrchr(path, '/') + 1));
+        rf_autofree char *unit = rf_format("session-%s.scope", entry.name);
+        json_t *actor = rf_record_load(rf_record("", RF_REC_ACTOR, unit));
+        json_object_set_new(actor, "unit", json_string(unit));
         json_array_append_new(sessions, actor);
     }
     return sessions;

@@ -13,8 +13,7 @@
 /* NULL where the medium has none, or is none. */
 static json_t *of_medium(const char *medium)
 {
-    rf_autofree char *path = rf_format("%s" RF_MEDIUM_MANIFEST_FILE, medium);
-    rf_autojson json_t *manifest = rf_exists(path) ? rf_json_load(path, RF_MANIFEST_MAX, NULL) : NULL;
+    rf_autojson json_t *manifest = rf_medium_manifest_at(medium);
     return json_incref(json_object_get(manifest, "artefacts"));
 }
 

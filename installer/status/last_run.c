@@ -3,13 +3,12 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-enum { RECORD_MAX = 16 << 20 }; /* one message per step that failed, each with some kibibytes of a console at most */
 
 struct last_run_sink {
     rf_sink sink;
@@ -86,7 +85,7 @@ json_t *rf_last_run_json(const char *path)
     rf_autoerror rf_error *error = NULL;
     if (!rf_exists(path))
         return NULL;
-    json_t *record = rf_json_load(path, RECORD_MAX, &error);
+    json_t *record = rf_record_load_from(RF_REC_LAST_RUN, path, &error);
     if (record && rf_json_string(record, "state"))
         return record;
     json_decref(record);

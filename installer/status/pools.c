@@ -7,6 +7,7 @@
 #include "installer/status/disks.h"
 #include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/record.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/orphans.h"
 #include "postinstall/sharing/owner.h"
@@ -24,10 +25,11 @@ enum { FULL_PERCENT = 80 };
 /* No guest's name has capitals, and on SMB such a file may be the disk of the guest with that name in lowercase. */
 static bool is_orphan(const char *pool, const char *file)
 {
-    rf_autofree char *name = rf_format("%.*s", (int)strcspn(file, "."), file), *journal = rf_location_journal("", name);
+    rf_autofree char *name = rf_format("%.*s", (int)strcspn(file, "."), file);
     if (strpbrk(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
         return false;
-    for (size_t i = 0; *name && !rf_exists(journal) && i < RF_GUEST_DISKS_MAX; i++) {
+    for (size_t i = 0; *name && !rf_record_exists(rf_record("", RF_REC_POOL_MOVE, name)) && i < RF_GUEST_DISKS_MAX;
+         i++) {
         rf_autofree char *image = rf_pool_image("", pool, name, i), *recorded = rf_location_of("", name, i);
         if (strcmp(strrchr(image, '/') + 1, file) == 0)
             return strcmp(recorded, pool) != 0 && rf_pool_available("", recorded);

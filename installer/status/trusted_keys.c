@@ -15,6 +15,7 @@
 #include "postinstall/guest/untold.h"
 #include "postinstall/host/admins.h"
 #include "postinstall/model/cluster.h"
+#include "postinstall/model/record.h"
 #include "profiles/schema/sshkey.h"
 
 #include <errno.h>
@@ -249,12 +250,13 @@ static void search_sessions(const struct search *search)
     }
 }
 
-static void read_guest_record(const struct search *search, const struct rf_node_guest *guest, const char *file)
+static void read_guest_record(const struct search *search, const struct rf_node_guest *guest, enum rf_record_kind kind)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, file), *where = rf_format("guest %s", guest->asked->name);
-    rf_autojson json_t *record = rf_json_load(path, FILE_MAX, NULL);
+    rf_autofree char *path = rf_record_path(rf_guest_record(guest, kind)),
+                     *where = rf_format("guest %s", guest->asked->name);
+    rf_autojson json_t *record = rf_record_load(rf_guest_record(guest, kind));
     const json_t *admins = json_object_get(record, "admins");
-    if (strcmp(file, RF_FORMER_ADMINS_FILE) == 0)
+    if (kind == RF_REC_FORMER_ADMINS)
         rf_append(&where, " (remove former admins' keys there, then delete %s)", path);
     for (size_t i = 0; i < json_array_size(admins); i++) {
         const json_t *admin = json_array_get(admins, i), *keys = json_object_get(admin, "ssh_keys");
@@ -268,12 +270,11 @@ static void search_guest(const struct search *search, const struct rf_node_guest
     if (!guest->recipe || !rf_guest_is_local(guest))
         return;
     if (!json_array_size(guest->recipe->configure)) {
-        read_guest_record(search, guest, RF_UNTOLD_FILE);
-        read_guest_record(search, guest, RF_FORMER_ADMINS_FILE);
+        read_guest_record(search, guest, RF_REC_UNTOLD);
+        read_guest_record(search, guest, RF_REC_FORMER_ADMINS);
         return;
     }
-    rf_autofree char *path = rf_guest_state_path(guest, RF_CONFIGURED_FILE),
-                     *known = rf_configure_recorded(path, "digest");
+    rf_autofree char *known = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "digest");
     rf_autofree char *subject = rf_format("guest %s", guest->asked->name);
     char digest[RF_SHA256_HEX];
     rf_configure_digest(guest, digest);

@@ -10,15 +10,14 @@
 #include "postinstall/harden/confinement.h"
 #include "postinstall/harden/login_limit.h"
 #include "postinstall/host/admins.h"
+#include "postinstall/model/record.h"
 #include "postinstall/monitor/notify.h"
 #include "postinstall/monitor/smart.h"
 #include "postinstall/update/record.h"
 
 #include <string.h>
 
-#define SMART_CACHE RF_RUN_DIR "/smart.json" /* smartd's hook removes it */
-
-enum { SMART_SECONDS = 3600, CACHE_MAX = 1 << 20 };
+enum { SMART_SECONDS = 3600 };
 
 unsigned rf_running_root(void)
 {
@@ -44,14 +43,13 @@ json_t *rf_smart_json(const json_t *disks)
 
 json_t *rf_smart_cached(const json_t *disks, time_t now)
 {
-    rf_autojson json_t *cache = rf_json_load(SMART_CACHE, CACHE_MAX, NULL);
+    rf_autojson json_t *cache = rf_record_load(rf_record("", RF_REC_SMART, NULL));
     if (!json_equal(json_object_get(cache, "disks"), disks) ||
         llabs(now - rf_json_integer(cache, "time", 0)) >= SMART_SECONDS) {
         json_decref(cache);
         cache = json_pack("{s:I,s:O,s:o}", "time", (json_int_t)now, "disks", disks, "smart", rf_smart_json(disks));
-        rf_autofree char *text = rf_json_text(cache);
-        if (rf_make_dirs(RF_RUN_DIR, 0700, NULL) == 0)
-            rf_config_file_set("", SMART_CACHE, text, 0600, NULL);
+
+        rf_record_save(rf_record("", RF_REC_SMART, NULL), cache, NULL);
     }
     return json_incref(json_object_get(cache, "smart"));
 }

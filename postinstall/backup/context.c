@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/newest.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/record.h"
 
 #include <errno.h>
 #include <pwd.h>
@@ -130,7 +131,8 @@ static void print_holder(void *data, const char *holder)
 
 int rf_backup_lock(const rf_node_model *model, const char *name, bool wait, struct rf_lock *ret_lock, rf_error **err)
 {
-    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *path = rf_format("%s/backup.%s.lock", run, name);
+    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR),
+                     *path = rf_record_path(rf_record(model->root, RF_LOCK_BACKUP_JOB, name));
     rf_autofree char *what = rf_format("the backup job %s", name + (*name == '_'));
     if (rf_make_dirs(run, 0700, err) < 0)
         return -1;

@@ -4,10 +4,11 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/run/argv.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
-enum { NAME_DIGITS = 12, FILES_MAX = 256 << 20 };
+enum { NAME_DIGITS = 12 };
 
 json_t *rf_integrity_files(const rf_restic *restic, rf_error **err)
 {
@@ -26,16 +27,14 @@ json_t *rf_integrity_files(const rf_restic *restic, rf_error **err)
     return RF_STEAL(files);
 }
 
-int rf_integrity_record(const rf_node_model *model, const char *record, const json_t *files, rf_error **err)
+int rf_integrity_record(const rf_node_model *model, enum rf_record_kind record, const json_t *files, rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(model, "%s", record);
-    return rf_json_save(path, files, err);
+    return rf_record_save(rf_record(model->root, record, NULL), files, err);
 }
 
-bool rf_integrity_vanished(const rf_node_model *model, const char *record, const json_t *files)
+bool rf_integrity_vanished(const rf_node_model *model, enum rf_record_kind record, const json_t *files)
 {
-    rf_autofree char *path = rf_node_path(model, "%s", record);
-    rf_autojson json_t *before = rf_json_load(path, FILES_MAX, NULL);
+    rf_autojson json_t *before = rf_record_load(rf_record(model->root, record, NULL));
     const char *name;
     json_t *value;
     json_object_foreach(before, name, value)
@@ -69,7 +68,7 @@ enum rf_integrity rf_integrity_check_structure(const rf_restic *restic, rf_error
     return rf_integrity_check(restic, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT), err);
 }
 
-int rf_integrity_pruned(const rf_node_model *model, const rf_restic *restic, const char *record, rf_error **err)
+int rf_integrity_pruned(const rf_node_model *model, const rf_restic *restic, enum rf_record_kind record, rf_error **err)
 {
     rf_autojson json_t *files = rf_integrity_files(restic, err);
     return files ? rf_integrity_record(model, record, files, err) : -1;

@@ -11,13 +11,14 @@ enum rf_integrity { RF_INTEGRITY_UNKNOWN = -1 /* with *err */, RF_INTEGRITY_SOUN
 json_t *rf_integrity_files(const rf_restic *restic, rf_error **err);
 
 /* Saves that list. */
-int rf_integrity_record(const rf_node_model *model, const char *record, const json_t *files, rf_error **err);
+int rf_integrity_record(const rf_node_model *model, enum rf_record_kind record, const json_t *files, rf_error **err);
 
 /* Whether `files` lacks one of the recorded ones. True also without a record. */
-bool rf_integrity_vanished(const rf_node_model *model, const char *record, const json_t *files);
+bool rf_integrity_vanished(const rf_node_model *model, enum rf_record_kind record, const json_t *files);
 
 /* Records the files that are left after this node has pruned, so that they need no check. */
-int rf_integrity_pruned(const rf_node_model *model, const rf_restic *restic, const char *record, rf_error **err);
+int rf_integrity_pruned(const rf_node_model *model, const rf_restic *restic, enum rf_record_kind record,
+                        rf_error **err);
 
 /* Runs restic's `check` with these arguments, or without reading the data. */
 enum rf_integrity rf_integrity_check(const rf_restic *restic, const char *const *arguments, rf_error **err);

@@ -7,6 +7,7 @@
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/source.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/record.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -14,8 +15,6 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <time.h>
-
-enum { RECORD_MAX = 1 << 20 };
 
 static char *size_of(const json_t *success, const char *key)
 {
@@ -138,23 +137,17 @@ static int lock(const rf_node_model *model, struct rf_job job, bool wait, struct
     return rf_backup_lock(model, name, wait, ret_lock, err);
 }
 
-static char *record_path(const rf_node_model *model, struct rf_job job)
-{
-    rf_autofree char *name = join(kinds[job.kind].name, ".", job);
-    return rf_node_path(model, RF_BACKUP_STATE "/jobs/%s.json", name);
-}
-
 json_t *rf_job_record(const rf_node_model *model, struct rf_job job)
 {
-    rf_autofree char *path = record_path(model, job);
-    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
+    rf_autofree char *name = join(kinds[job.kind].name, ".", job);
+    rf_autojson json_t *record = rf_record_load(rf_record(model->root, RF_REC_BACKUP_JOB, name));
     return json_is_object(record) ? RF_STEAL(record) : json_object();
 }
 
 static int save(const rf_node_model *model, struct rf_job job, const json_t *record, rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(model, RF_BACKUP_STATE "/jobs"), *path = record_path(model, job);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, record, err);
+    rf_autofree char *name = join(kinds[job.kind].name, ".", job);
+    return rf_record_save(rf_record(model->root, RF_REC_BACKUP_JOB, name), record, err);
 }
 
 void rf_job_note(const rf_node_model *model, struct rf_job job, const char *key, json_t *value)

@@ -6,13 +6,14 @@
 #include "base/core/units.h"
 #include "postinstall/backup/manifest.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
 
 #include <glob.h>
 #include <string.h>
 #include <sys/stat.h>
 
-enum { PROGRESS_MAX = 16 << 20, STALE_SECONDS = 300, START_SECONDS = 300, POLL_MICROSECONDS = 500000 };
+enum { STALE_SECONDS = 300, START_SECONDS = 300, POLL_MICROSECONDS = 500000 };
 
 char *rf_live_manifest_path(const rf_node_model *model, const char *snapshot)
 {
@@ -39,7 +40,7 @@ static json_t *status_of(const struct rf_node_guest *guest)
     rf_autofree char *snapshot = rf_restoring_snapshot(guest->node, name);
     if (!snapshot)
         return NULL;
-    rf_autojson json_t *progress = rf_json_load(RF_LIVE_PROGRESS, PROGRESS_MAX, NULL);
+    rf_autojson json_t *progress = rf_record_load(rf_record("", RF_REC_LIVE_PROGRESS, NULL));
     json_t *own = json_object_get(json_object_get(progress, "guests"), name);
     json_t *status = json_pack("{s:s,s:s}", "guest", name, "snapshot", snapshot);
     if (rf_json_is(own, "snapshot", snapshot))

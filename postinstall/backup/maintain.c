@@ -13,6 +13,7 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/operation_record.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
 
 #include <stdlib.h>
@@ -23,7 +24,6 @@
 
 #define LOCK_WAIT "--retry-lock=1m"
 #define WAITING "waiting up to two hours for the repository, which another backup job has locked"
-#define FILES RF_BACKUP_STATE "/files.json"
 
 enum {
     LOCK_ATTEMPTS = 120,
@@ -127,9 +127,8 @@ static time_t upload_began(const struct rf_backup *backup, const struct rf_node_
         return rf_backup_unfinished_since(guest);
     const struct rf_series series = rf_series_of(backup->model, guest);
     rf_autojson json_t *managed = rf_series_managed(&series, backup->snapshots);
-    rf_autofree char *provisioned = rf_guest_state_path(guest, "settled.json");
-    struct stat status;
-    return guest->asked->backup && !json_array_size(managed) && stat(provisioned, &status) == 0 ? status.st_mtime : 0;
+    return guest->asked->backup && !json_array_size(managed) ? rf_record_time(rf_guest_record(guest, RF_REC_SETTLED))
+                                                             : 0;
 }
 
 /* No snapshot refers to the data of an unfinished backup, so a prune would make it start from zero. A backup that
@@ -171,21 +170,18 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
         return json_object_set_new(details, "waiting_for", json_string(unfinished));
     if (run_exclusive(backup, RF_ARGV("prune", "--quiet", LOCK_WAIT), err) < 0)
         return -1;
-    rf_integrity_pruned(model, backup->restic, FILES, NULL); /* a failure only costs a check */
+    rf_integrity_pruned(model, backup->restic, RF_REC_BACKUP_FILES, NULL); /* a failure only costs a check */
     return rf_remove_file(pending, err);
 }
 
 void rf_backup_forget_files(const rf_node_model *model)
 {
-    rf_autofree char *path = rf_node_path(model, FILES);
-    rf_remove_file(path, NULL);
+    rf_record_remove(rf_record(model->root, RF_REC_BACKUP_FILES, NULL), NULL);
 }
 
 static bool compared_recently(const rf_node_model *model)
 {
-    rf_autofree char *path = rf_node_path(model, FILES);
-    struct stat status;
-    return stat(path, &status) == 0 && labs(time(NULL) - status.st_mtime) < FILES_SECONDS;
+    return labs(time(NULL) - rf_record_time(rf_record(model->root, RF_REC_BACKUP_FILES, NULL))) < FILES_SECONDS;
 }
 
 void rf_backup_compare_files(struct rf_backup *backup, bool written)
@@ -198,13 +194,13 @@ void rf_backup_compare_files(struct rf_backup *backup, bool written)
     rf_autojson json_t *files = rf_integrity_files(backup->restic, NULL);
     if (!files)
         return;
-    const enum rf_integrity integrity = rf_integrity_vanished(model, FILES, files)
+    const enum rf_integrity integrity = rf_integrity_vanished(model, RF_REC_BACKUP_FILES, files)
                                             ? rf_integrity_check_structure(backup->restic, NULL)
                                             : RF_INTEGRITY_SOUND;
     if (integrity == RF_INTEGRITY_DAMAGED)
         rf_survey_note_damage(model, NULL);
     if (integrity != RF_INTEGRITY_UNKNOWN)
-        rf_integrity_record(model, FILES, files, NULL);
+        rf_integrity_record(model, RF_REC_BACKUP_FILES, files, NULL);
 }
 
 static int refuse_loss(const rf_node_model *model, rf_error **err)

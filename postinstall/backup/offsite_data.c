@@ -14,14 +14,13 @@
 #include <string.h>
 #include <time.h>
 
-#define FILES RF_BACKUP_STATE "/copy-files.json"
 #define REMEDY "see " RF_DOCS "/how-to/backup.md#repair-the-copy"
 
 enum { DAY = 24 * 3600 };
 
 int rf_offsite_data_pruned(const rf_node_model *model, const rf_restic *copy, rf_error **err)
 {
-    return rf_integrity_pruned(model, copy, FILES, err);
+    return rf_integrity_pruned(model, copy, RF_REC_COPY_FILES, err);
 }
 
 static int run_on(const rf_restic *copy, const char *const *command, const json_t *snapshots, rf_error **err)
@@ -91,7 +90,7 @@ int rf_offsite_data_verify(const struct rf_backup *backup, const rf_restic *copy
     rf_autojson json_t *files = rf_integrity_files(copy, err);
     if (!files)
         return -1;
-    const bool vanished = rf_integrity_vanished(model, FILES, files);
+    const bool vanished = rf_integrity_vanished(model, RF_REC_COPY_FILES, files);
     enum rf_integrity verdict = vanished || suspect || json_object_get(findings, "damaged")
                                     ? rf_integrity_check_structure(copy, err)
                                     : RF_INTEGRITY_SOUND;
@@ -111,7 +110,7 @@ int rf_offsite_data_verify(const struct rf_backup *backup, const rf_restic *copy
         json_object_del(findings, "repair_tried");
     if (verdict == RF_INTEGRITY_SOUND && !json_object_get(findings, "part"))
         json_object_del(findings, "damaged");
-    if (rf_survey_copy_save(model, findings, err) < 0 || rf_integrity_record(model, FILES, files, err) < 0)
+    if (rf_survey_copy_save(model, findings, err) < 0 || rf_integrity_record(model, RF_REC_COPY_FILES, files, err) < 0)
         return -1;
     if (verdict == RF_INTEGRITY_SOUND)
         return 0;

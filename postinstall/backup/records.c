@@ -11,40 +11,26 @@
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/operation_record.h"
+#include "postinstall/model/record.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <errno.h>
-#include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#define SETTLED "settled.json"
-
 static const char *const variable_formats[] = {"qcow2", "fd"};
 
-/* Observations, changes in progress and temporary files, none of which holds for a restored guest. */
-static const char *const transient[] = {"health.json",
-                                        "probes.json",
-                                        "logins",
-                                        "outage",
-                                        "renewal-warning",
-                                        "before-*",
-                                        RF_RETIRED_FILE,
-                                        RF_RESTORE_MARK,
-                                        RF_DISK_LOSS_FILE,
-                                        RF_OPERATION_SHARED,
-                                        ".*",
-                                        NULL};
-static const char *const hidden[] = {".*", NULL};
-
-static bool matches(const char *const *patterns, const char *name)
+static bool is_saved(const char *file)
 {
-    while (*patterns && fnmatch(*patterns, name, 0) != 0)
-        patterns++;
-    return *patterns != NULL;
+    return rf_guest_file_has(file, RF_RECORD_SAVED);
 }
 
-static int copy_except(const char *from, const char *to, const char *const *skipped, rf_error **err)
+static bool is_visible(const char *file)
+{
+    return *file != '.';
+}
+
+static int copy_selected(const char *from, const char *to, bool (*wanted)(const char *file), rf_error **err)
 {
     struct stat status;
     if (stat(from, &status) < 0)
@@ -59,8 +45,7 @@ static int copy_except(const char *from, const char *to, const char *const *skip
     for (const struct dirent *entry; (entry = readdir(entries));) {
         rf_autofree char *source = rf_format("%s/%s", from, entry->d_name);
         rf_autofree char *target = rf_format("%s/%s", to, entry->d_name);
-        if (entry->d_type != DT_LNK && !matches(skipped, entry->d_name) &&
-            copy_except(source, target, skipped, err) < 0)
+        if (entry->d_type != DT_LNK && wanted(entry->d_name) && copy_selected(source, target, wanted, err) < 0)
             return -1;
     }
     return 0;
@@ -68,7 +53,7 @@ static int copy_except(const char *from, const char *to, const char *const *skip
 
 int rf_records_copy(const char *from, const char *to, rf_error **err)
 {
-    return copy_except(from, to, hidden, err);
+    return copy_selected(from, to, is_visible, err);
 }
 
 static struct rf_firmware firmware_in(const char *files, const char *suffix)
@@ -119,8 +104,9 @@ static int collect_domain(const struct rf_node_guest *guest, const char *files, 
 
 int rf_records_collect(const struct rf_node_guest *guest, const char *files, rf_error **err)
 {
-    rf_autofree char *state = rf_guest_state_path(guest, ""), *copy = rf_format("%s/state", files);
-    if (copy_except(state, copy, transient, err) < 0 || collect_handover(guest, files, err) < 0)
+    rf_autofree char *state = rf_guest_directory(guest->node->root, guest->asked->name),
+                     *copy = rf_format("%s/state", files);
+    if (copy_selected(state, copy, is_saved, err) < 0 || collect_handover(guest, files, err) < 0)
         return -1;
     return collect_domain(guest, files, err);
 }
@@ -141,9 +127,8 @@ int rf_records_install_firmware(const rf_node_model *model, const char *name, co
 
 static int clear_state(const char *state, rf_error **err)
 {
-    static const char *const kept[] = {".", "..", SETTLED, RF_ADDRESS_FILE, NULL};
     for (rf_autolisting entry = rf_list_directory(state); rf_listing_next(&entry);) {
-        if (!matches(kept, entry.name) && rf_remove_tree(entry.path, err) < 0)
+        if (!rf_guest_file_has(entry.name, RF_RECORD_OUTLASTS_RESTORE) && rf_remove_tree(entry.path, err) < 0)
             return -1;
     }
     return 0;
@@ -152,29 +137,22 @@ static int clear_state(const char *state, rf_error **err)
 int rf_records_install(const struct rf_node_guest *guest, const char *files, rf_error **err)
 {
     const rf_node_model *model = guest->node;
-    rf_autofree char *state = rf_guest_state_path(guest, ""), *copy = rf_format("%s/state", files);
+    rf_autofree char *state = rf_guest_directory(guest->node->root, guest->asked->name),
+                     *copy = rf_format("%s/state", files);
     rf_autofree char *handover = rf_node_path(model, RF_STATE_HANDOVER), *delivered = rf_format("%s/handover", files);
-    if (clear_state(state, err) < 0 || copy_except(copy, state, transient, err) < 0 ||
+    if (clear_state(state, err) < 0 || copy_selected(copy, state, is_saved, err) < 0 ||
         rf_handed_over_remove(model->root, guest->asked->name, err) < 0 ||
         rf_records_copy(delivered, handover, err) < 0)
         return -1;
     return rf_records_install_firmware(model, guest->asked->name, guest->uuid, files, err);
 }
 
-static int write_mark(const char *directory, const char *name, const char *text, rf_error **err)
-{
-    rf_autofree char *path = rf_format("%s/%s", directory, name);
-    return rf_write_file(path, text, strlen(text), 0600, err);
-}
-
 int rf_restore_mark(const char *state, const struct rf_guest *guest, const char *address, const char *snapshot,
                     rf_error **err)
 {
-    rf_autofree char *directory = rf_format("%s/guests/%s", state, guest->name);
     rf_autojson json_t *settled = json_pack("{s:s}", "recipe", guest->recipe);
-    rf_autofree char *text = rf_json_text(settled);
-    if (rf_make_dirs(directory, 0700, err) < 0 || write_mark(directory, SETTLED, text, err) < 0 ||
-        (address && write_mark(directory, RF_ADDRESS_FILE, address, err) < 0))
+    if (rf_record_save(rf_record_in_state(state, RF_REC_SETTLED, guest->name), settled, err) < 0 ||
+        (address && rf_record_write(rf_record_in_state(state, RF_REC_ADDRESS, guest->name), address, err) < 0))
         return -1;
     rf_autojson json_t *record =
         rf_operation_new(RF_OP_RESTORE, json_pack("{s:b,s:s}", "scheduled", true, "snapshot", snapshot));
@@ -183,12 +161,13 @@ int rf_restore_mark(const char *state, const struct rf_guest *guest, const char 
 
 json_t *rf_restore_marked(const char *root)
 {
+    rf_autojson json_t *names = rf_guest_directories(root);
     json_t *marked = json_object();
-    rf_autofree char *guests = rf_format("%s" RF_STATE_GUESTS, root);
-    for (rf_autolisting entry = rf_list_directory(guests); rf_listing_next(&entry);) {
-        rf_autojson json_t *record = entry.name[0] == '.' ? NULL : rf_operation_load(root, entry.name);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        rf_autojson json_t *record = rf_operation_load(root, name);
         if (rf_operation_scheduled(record))
-            json_object_set_new(marked, entry.name, json_true());
+            json_object_set_new(marked, name, json_true());
     }
     return marked;
 }

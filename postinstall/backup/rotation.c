@@ -12,6 +12,7 @@
 #include "postinstall/backup/records.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/sections.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
@@ -54,7 +55,7 @@ static int retire_current_key(const struct rf_backup *backup, const rf_restic *r
 {
     rf_autofree char *path = rf_backup_keys_path(backup->model, RF_BACKUP_RETIRED);
     rf_autojson json_t *keys = list_keys(restic, err), *place = keys ? rf_restic_identity(restic, err) : NULL;
-    rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, NULL) ?: json_object();
+    rf_autojson json_t *retired = rf_record_load_from(RF_REC_LOGIN, path, NULL) ?: json_object();
     if (!place)
         return -1;
     json_object_set_new(place, "node", json_string(backup->model->profile->node.id));
@@ -269,7 +270,7 @@ int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err)
             fputs("richtfest: warning: the old password is removed only by a login on the leader\n", stderr);
         return 0;
     }
-    rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, err), *cleaned = json_array();
+    rf_autojson json_t *retired = rf_record_load_from(RF_REC_LOGIN, path, err), *cleaned = json_array();
     rf_autorestic rf_restic *copy = NULL;
     if (!retired || remove_keys(backup, backup->restic, retired, cleaned, err) < 0 ||
         open_copy(backup->model, keys, &copy, err) < 0 ||

@@ -9,58 +9,38 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/storage.h"
 #include "postinstall/model/newest.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
-#define OPENED RF_BACKUP_STATE "/repository" /* the one that the job records concern */
-#define FINDINGS RF_BACKUP_STATE "/survey.json"
-#define COPY_FINDINGS RF_BACKUP_STATE "/survey-copy.json"
-#define DAMAGE RF_BACKUP_STATE "/survey-damage.json"
-#define FAILURE RF_BACKUP_STATE "/survey-failure.json"
-
 /* The timer runs every five minutes. */
-enum { INTERVAL = 55 * 60, DAY = 24 * 3600, FINDINGS_MAX = 64 << 20 };
+enum { INTERVAL = 55 * 60, DAY = 24 * 3600 };
 
 enum acquaintance { FIRST, SAME, CHANGED };
 
 static enum acquaintance acquaintance(const rf_node_model *model)
 {
-    rf_autofree char *path = rf_node_path(model, OPENED), *opened = rf_read_line(path);
+    rf_autofree char *opened = rf_record_line(rf_record(model->root, RF_REC_REPOSITORY, NULL));
     return !opened ? FIRST : strcmp(opened, model->profile->backup.repository) == 0 ? SAME : CHANGED;
 }
 
 /* Empty if the file is about another repository. */
-static json_t *load_about(const rf_node_model *model, const char *file, const char *repository)
+static json_t *load_about(const rf_node_model *model, enum rf_record_kind kind, const char *repository)
 {
-    rf_autofree char *path = rf_node_path(model, "%s", file);
-    rf_autojson json_t *found = rf_json_load(path, FINDINGS_MAX, NULL);
+    rf_autojson json_t *found = rf_record_load(rf_record(model->root, kind, NULL));
     const char *about = rf_json_string(found, "repository");
     return about && repository && strcmp(about, repository) == 0 ? RF_STEAL(found) : json_object();
 }
 
-static json_t *load(const rf_node_model *model, const char *file)
+static json_t *load(const rf_node_model *model, enum rf_record_kind kind)
 {
-    return load_about(model, file, model->profile->backup.repository);
+    return load_about(model, kind, model->profile->backup.repository);
 }
 
-static int store(const rf_node_model *model, const char *file, const char *text, rf_error **err)
-{
-    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE), *path = rf_node_path(model, "%s", file);
-    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
-}
-
-static int save(const rf_node_model *model, const char *file, json_t *document, rf_error **err)
+static int save(const rf_node_model *model, enum rf_record_kind kind, json_t *document, rf_error **err)
 {
     json_object_set_new(document, "repository", json_string(model->profile->backup.repository));
-    rf_autofree char *text = rf_json_text(document);
-    return store(model, file, text, err);
-}
-
-static int lock(const rf_node_model *model, struct rf_lock *ret_lock, rf_error **err)
-{
-    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *path = rf_format("%s/backup-survey.lock", run);
-    return rf_make_dirs(run, 0700, err) < 0 ? -1
-                                            : rf_lock_take(path, "richtfest backup", NULL, NULL, ret_lock, NULL, err);
+    return rf_record_save(rf_record(model->root, kind, NULL), document, err);
 }
 
 static bool on_node(const rf_node_model *model)
@@ -73,7 +53,7 @@ int rf_survey_check_storage(const rf_node_model *model, rf_error **err)
 {
     const char *repository = model->profile->backup.repository;
     rf_autofree char *config = rf_format("%s/config", repository);
-    rf_autojson json_t *before = load(model, FINDINGS);
+    rf_autojson json_t *before = load(model, RF_REC_SURVEY);
     if (!on_node(model) || (rf_exists(config) && !rf_json_false(before, "on_node")))
         return 0;
     return rf_fail(err, RF_FAILED,
@@ -265,7 +245,6 @@ static void probe_server(struct survey *survey, enum rf_backup_access access)
 static int conclude(struct survey *survey, enum rf_backup_access access, rf_error **err)
 {
     const rf_node_model *model = survey->model;
-    rf_autofree char *failure = rf_node_path(model, FAILURE);
     survey->after = json_pack("{s:I,s:b,s:[],s:o*}", "time", (json_int_t)time(NULL), "on_node", on_node(model),
                               "future", "lost", json_copy(json_object_get(survey->before, "lost")));
     for (size_t i = 0; i < survey->count; i++)
@@ -276,9 +255,12 @@ static int conclude(struct survey *survey, enum rf_backup_access access, rf_erro
     if (json_array_size(survey->unreadable))
         json_object_set(survey->after, "unreadable", survey->unreadable);
     probe_server(survey, access);
-    if (save(model, FINDINGS, survey->after, err) < 0 || rf_remove_file(failure, err) < 0)
+    if (save(model, RF_REC_SURVEY, survey->after, err) < 0 ||
+        rf_record_remove(rf_record(model->root, RF_REC_SURVEY_FAILURE, NULL), err) < 0)
         return -1;
-    return survey->acquaintance == SAME ? 0 : store(model, OPENED, model->profile->backup.repository, err);
+    return survey->acquaintance == SAME ? 0
+                                        : rf_record_write(rf_record(model->root, RF_REC_REPOSITORY, NULL),
+                                                          model->profile->backup.repository, err);
 }
 
 static void record_failure(const rf_node_model *model, const rf_error *error)
@@ -286,15 +268,15 @@ static void record_failure(const rf_node_model *model, const rf_error *error)
     rf_autofree char *text = rf_error_text(error);
     json_t *message = json_string(text);
     rf_autojson json_t *failure = json_pack("{s:o}", "error", message ? message : json_string("unknown error"));
-    save(model, FAILURE, failure, NULL);
+    save(model, RF_REC_SURVEY_FAILURE, failure, NULL);
 }
 
 /* The two repositories are swapped to restore from the copy. Damage stays with the one that has it. */
 static void follow_swap(const rf_node_model *model)
 {
     const rf_profile *profile = model->profile;
-    rf_autojson json_t *former_first = load_about(model, DAMAGE, profile->backup.copy.repository);
-    rf_autojson json_t *former_copy = load_about(model, COPY_FINDINGS, profile->backup.repository);
+    rf_autojson json_t *former_first = load_about(model, RF_REC_SURVEY_DAMAGE, profile->backup.copy.repository);
+    rf_autojson json_t *former_copy = load_about(model, RF_REC_SURVEY_COPY, profile->backup.repository);
     rf_autojson json_t *read_all = json_pack("{s:b,s:s}", "damaged", true, "part", "100%");
     if (json_object_get(former_first, "damaged") && rf_survey_copy_save(model, read_all, NULL) == 0)
         rf_survey_forget_damage(model, NULL);
@@ -308,9 +290,9 @@ json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access acc
     const rf_node_model *model = backup->model;
     rf_autolock struct rf_lock held = {0};
     rf_autoerror rf_error *error = NULL;
-    if (lock(model, &held, err) < 0)
+    if (rf_record_lock(rf_record(model->root, RF_LOCK_SURVEY, NULL), "richtfest backup", &held, err) < 0)
         return NULL;
-    RF_CLEANUP(survey_clear) struct survey survey = {model, acquaintance(model), .before = load(model, FINDINGS)};
+    RF_CLEANUP(survey_clear) struct survey survey = {model, acquaintance(model), .before = load(model, RF_REC_SURVEY)};
     const bool create = access == RF_BACKUP_CREATE || (access == RF_BACKUP_WRITE && survey.acquaintance != SAME);
     if (survey.acquaintance == CHANGED)
         follow_swap(model);
@@ -332,8 +314,8 @@ json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access acc
 
 json_t *rf_survey_findings(const rf_node_model *model)
 {
-    rf_autojson json_t *failure = load(model, FAILURE), *damage = load(model, DAMAGE);
-    json_t *findings = load(model, FINDINGS);
+    rf_autojson json_t *failure = load(model, RF_REC_SURVEY_FAILURE), *damage = load(model, RF_REC_SURVEY_DAMAGE);
+    json_t *findings = load(model, RF_REC_SURVEY);
     json_object_set(findings, "damaged", json_object_get(damage, "damaged"));
     json_object_set(findings, "part", json_object_get(damage, "part"));
     json_object_set(findings, "error", json_object_get(failure, "error"));
@@ -356,14 +338,13 @@ static bool of_current_disk(const rf_node_model *model, const struct rf_node_gue
 
 json_t *rf_survey_copy_findings(const rf_node_model *model)
 {
-    return load_about(model, COPY_FINDINGS, model->profile->backup.copy.repository);
+    return load_about(model, RF_REC_SURVEY_COPY, model->profile->backup.copy.repository);
 }
 
 int rf_survey_copy_save(const rf_node_model *model, json_t *findings, rf_error **err)
 {
     json_object_set_new(findings, "repository", json_string(model->profile->backup.copy.repository));
-    rf_autofree char *text = rf_json_text(findings);
-    return store(model, COPY_FINDINGS, text, err);
+    return rf_record_save(rf_record(model->root, RF_REC_SURVEY_COPY, NULL), findings, err);
 }
 
 static bool copy_holds(const rf_node_model *model, const char *repository)
@@ -376,7 +357,7 @@ static bool copy_holds(const rf_node_model *model, const char *repository)
 json_t *rf_survey_record(const rf_node_model *model, struct rf_job job)
 {
     rf_autofree char *id = rf_job_id(job);
-    rf_autojson json_t *findings = load(model, FINDINGS);
+    rf_autojson json_t *findings = load(model, RF_REC_SURVEY);
     json_t *record = rf_job_record(model, job), *success = json_object_get(record, "success");
     const char *copy = rf_json_string(success, "repository");
     if (success && (acquaintance(model) == CHANGED || (copy && !copy_holds(model, copy)) ||
@@ -391,22 +372,22 @@ json_t *rf_survey_record(const rf_node_model *model, struct rf_job job)
 int rf_survey_accept_loss(const rf_node_model *model, rf_error **err)
 {
     rf_autolock struct rf_lock held = {0};
-    if (lock(model, &held, err) < 0)
+    if (rf_record_lock(rf_record(model->root, RF_LOCK_SURVEY, NULL), "richtfest backup", &held, err) < 0)
         return -1;
-    rf_autojson json_t *findings = load(model, FINDINGS);
+    rf_autojson json_t *findings = load(model, RF_REC_SURVEY);
     const bool had_lost = json_object_del(findings, "lost") == 0, had_newest = json_object_del(findings, "newest") == 0;
-    return had_lost || had_newest ? save(model, FINDINGS, findings, err) : 0;
+    return had_lost || had_newest ? save(model, RF_REC_SURVEY, findings, err) : 0;
 }
 
 void rf_survey_note_damage(const rf_node_model *model, const char *part)
 {
-    rf_autojson json_t *known = load(model, DAMAGE), *damage = json_pack("{s:b,s:s*}", "damaged", true, "part", part);
+    rf_autojson json_t *known = load(model, RF_REC_SURVEY_DAMAGE),
+                       *damage = json_pack("{s:b,s:s*}", "damaged", true, "part", part);
     if (!part || !json_object_get(known, "damaged"))
-        save(model, DAMAGE, damage, NULL);
+        save(model, RF_REC_SURVEY_DAMAGE, damage, NULL);
 }
 
 int rf_survey_forget_damage(const rf_node_model *model, rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(model, DAMAGE);
-    return rf_remove_file(path, err);
+    return rf_record_remove(rf_record(model->root, RF_REC_SURVEY_DAMAGE, NULL), err);
 }

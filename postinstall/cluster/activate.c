@@ -8,19 +8,17 @@
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/ssh.h"
+#include "postinstall/model/record.h"
 #include "profiles/shared.h"
 
 #include <string.h>
 
-#define JOURNAL RF_STATE_CLUSTER "/incoming.json"
-
-static int write_json(const char *root, const char *file, const json_t *json, rf_error **err)
+static int write_json(struct rf_record record, const json_t *json, rf_error **err)
 {
-    rf_autofree char *path = rf_format("%s%s", root, file);
     rf_autosecret char *text = rf_json_text(json);
     if (strlen(text) > RF_CLUSTER_BUNDLE_MAX)
         return rf_fail(err, RF_FAILED, "the cluster's shared state would exceed %u MiB", RF_CLUSTER_BUNDLE_MAX >> 20);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_record_write(record, text, err);
 }
 
 char *rf_bundle_profile_refused(const char *root, const char *profile)
@@ -61,23 +59,22 @@ static int follow_sections(const char *root, const json_t *bundle, rf_error **er
 
 static int activate(const char *root, const char *self, const json_t *next, rf_error **err)
 {
-    rf_autofree char *journal = rf_format("%s" JOURNAL, root);
     rf_autojson json_t *previous = rf_cluster_bundle_read(root, NULL);
     const bool same_profile = json_equal(json_object_get(previous, "profile"), json_object_get(next, "profile"));
     if (rf_cluster_ssh_write(root, next, err) < 0 || rf_backup_keys_protect(root, previous, next, err) < 0 ||
         rf_files_install(root, previous, next, self, err) < 0 ||
         (!same_profile && write_profile(root, next, err) < 0) || follow_sections(root, next, err) < 0 ||
-        write_json(root, RF_CLUSTER_BUNDLE, next, err) < 0)
+        write_json(rf_record(root, RF_REC_BUNDLE, NULL), next, err) < 0)
         return -1;
-    return rf_remove_file(journal, err);
+    return rf_record_remove(rf_record(root, RF_REC_INCOMING, NULL), err);
 }
 
 static int resume_locked(const char *root, rf_error **err)
 {
-    rf_autofree char *path = rf_format("%s" JOURNAL, root);
-    if (!rf_exists(path))
+    rf_autofree char *path = rf_record_path(rf_record(root, RF_REC_INCOMING, NULL));
+    if (!rf_record_exists(rf_record(root, RF_REC_INCOMING, NULL)))
         return 0;
-    rf_autojson json_t *journal = rf_json_load(path, RF_CLUSTER_BUNDLE_MAX, NULL);
+    rf_autojson json_t *journal = rf_record_load(rf_record(root, RF_REC_INCOMING, NULL));
     if (!rf_json_string(journal, "node") || !json_is_object(json_object_get(journal, "bundle")))
         return rf_fail(err, RF_FAILED, "%s is damaged; remove it and run `richtfest cluster sync`", path);
     return activate(root, rf_json_string(journal, "node"), json_object_get(journal, "bundle"), err);
@@ -85,9 +82,8 @@ static int resume_locked(const char *root, rf_error **err)
 
 int rf_bundle_resume(const char *root, rf_error **err)
 {
-    rf_autofree char *path = rf_format("%s" JOURNAL, root);
     rf_autolock struct rf_lock lock = {0};
-    if (!rf_exists(path))
+    if (!rf_record_exists(rf_record(root, RF_REC_INCOMING, NULL)))
         return 0;
     return rf_bundle_lock(root, "store", &lock, err) < 0 ? -1 : resume_locked(root, err);
 }
@@ -111,7 +107,7 @@ int rf_bundle_store(const char *root, rf_runner *runner, const char *self, const
         return json_equal(bundle, previous);
     json_t *next = rf_bundle_entry(bundle, "members", self) ? json_incref((json_t *)bundle) : tombstone(bundle);
     rf_autojson json_t *journal = json_pack("{s:s,s:o}", "node", self, "bundle", next);
-    if (write_json(root, JOURNAL, journal, err) < 0 || activate(root, self, next, err) < 0)
+    if (write_json(rf_record(root, RF_REC_INCOMING, NULL), journal, err) < 0 || activate(root, self, next, err) < 0)
         return -1;
     rf_lock_release(&lock);
     rf_autofree char *before = rf_bundle_digest(previous), *after = rf_bundle_digest(next);

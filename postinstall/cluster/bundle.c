@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/model/logins.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
@@ -111,11 +112,7 @@ char *rf_bundle_digest(const json_t *bundle)
 
 int rf_bundle_lock(const char *root, const char *name, struct rf_lock *ret_lock, rf_error **err)
 {
-    rf_autofree char *directory = rf_format("%s" RF_RUN_DIR, root);
-    rf_autofree char *path = rf_format("%s/cluster-%s.lock", directory, name);
-    if (rf_make_dirs(directory, 0700, err) < 0)
-        return -1;
-    return rf_lock_take(path, "richtfest cluster", NULL, NULL, ret_lock, NULL, err);
+    return rf_record_lock(rf_record(root, RF_LOCK_BUNDLE, name), "richtfest cluster", ret_lock, err);
 }
 
 char *rf_bundle_objection(const char *current, const char *next)

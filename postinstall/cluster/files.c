@@ -4,6 +4,7 @@
 #include "base/core/base64.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <errno.h>
@@ -20,8 +21,10 @@ static const char *const leader_sets[] = {"ca", "vpn", "caddy"};
 
 /* These describe one node's observations, or change too often to be worth a bundle. */
 static const char *const local_files[] = {
-    GUESTS "*/health.json", GUESTS "*/probes.json", GUESTS "*/logins", GUESTS "*/outage", GUESTS "*/renewal-warning",
-    "vpn/applied",          "caddy/locks",          "*.rf-new",        "*.local",
+    "vpn/applied",
+    "caddy/locks",
+    "*.rf-new",
+    "*.local",
 };
 
 static const char *guest_of(const char *set)
@@ -46,7 +49,7 @@ static bool is_local(const char *path)
     for (size_t i = 0; i < RF_COUNT(local_files); i++)
         if (fnmatch(local_files[i], path, 0) == 0)
             return true;
-    return false;
+    return guest_of(path) && !rf_guest_file_has(strrchr(path, '/') + 1, RF_RECORD_SHARED);
 }
 
 static void list_directory(const char *root, const char *directory, json_t *paths)

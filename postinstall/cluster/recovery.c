@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/keys.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 #include <time.h>
@@ -13,9 +14,8 @@ enum { TICKET_SECONDS = 7 * 86400 };
 
 json_t *rf_recovery_record(const char *state)
 {
-    rf_autofree char *path = rf_format("%s%s", state, &RF_CLUSTER_BUNDLE[strlen(RF_STATE_DIR)]);
     rf_autofree char *key_path = rf_format("%s%s", state, &RF_CLUSTER_MESH_KEY[strlen(RF_STATE_DIR)]);
-    rf_autojson json_t *bundle = rf_json_load(path, RF_CLUSTER_BUNDLE_MAX, NULL);
+    rf_autojson json_t *bundle = rf_record_load(rf_record_in_state(state, RF_REC_BUNDLE, NULL));
     rf_autosecret char *mesh_key = rf_read_line(key_path);
     const char *name;
     json_t *entry;
@@ -55,8 +55,7 @@ char *rf_recovery_hosted(const rf_cluster *cluster)
 
 static json_t *load(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" RF_CLUSTER_RECOVERY, root);
-    return rf_json_load(path, RF_CLUSTER_BUNDLE_MAX, NULL);
+    return rf_record_load(rf_record(root, RF_REC_RECOVERY, NULL));
 }
 
 bool rf_recovery_pending(const char *root)

@@ -4,19 +4,17 @@
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
+#include "postinstall/model/record.h"
 #include "profiles/shared.h"
 #include "profiles/yaml/yaml.h"
 
 #include <string.h>
 
-#define FOLLOWED RF_STATE_CLUSTER "/followed.json" /* section: the cluster's text that this node has taken last */
-
 static const char *const names[] = {"backup", "monitoring", "updates"};
 
 static json_t *load_followed(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" FOLLOWED, root);
-    rf_autojson json_t *followed = rf_json_load(path, RF_CLUSTER_BUNDLE_MAX, NULL);
+    rf_autojson json_t *followed = rf_record_load(rf_record(root, RF_REC_FOLLOWED, NULL));
     return json_is_object(followed) ? RF_STEAL(followed) : json_object();
 }
 
@@ -71,11 +69,10 @@ int rf_sections_follow(const char *root, const json_t *bundle, rf_error **err)
     rf_autojson json_t *followed = load_followed(root);
     for (size_t i = 0; i < RF_COUNT(names); i++)
         follow_section(&profile, names[i], rf_json_string(sections, names[i]), followed);
-    rf_autofree char *text = rf_json_text(followed);
     if (!rf_config_file_is(root, RF_STATE_PROFILE, profile) &&
         rf_config_file_set(root, RF_STATE_PROFILE, profile, 0600, err) < 0)
         return -1;
-    return rf_config_file_set(root, FOLLOWED, text, 0600, err);
+    return rf_record_save(rf_record(root, RF_REC_FOLLOWED, NULL), followed, err);
 }
 
 char *rf_sections_preview(const char *root, const char *profile, const json_t *sections)

@@ -4,12 +4,12 @@
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
+#include "postinstall/model/record.h"
 
 #define PROBLEM RF_RUN_DIR "/cluster-problem"
-#define ANSWERS RF_RUN_DIR "/cluster-answers.json"
 #define APPLIED RF_RUN_DIR "/cluster-applied"
 
-enum { PROBLEM_MAX = 65536, ANSWERS_MAX = 4 << 20 };
+enum { PROBLEM_MAX = 65536 };
 
 static int set(const char *root, const char *path, const char *text, rf_error **err)
 {
@@ -60,14 +60,13 @@ int rf_cluster_problem(const rf_cluster *cluster, rf_error **err)
 
 void rf_cluster_answers_record(const char *root, const json_t *answers)
 {
-    rf_autofree char *text = rf_json_text(answers);
-    set(root, ANSWERS, text, NULL); /* without it, a dead member still shows in the mesh */
+    rf_record_save(rf_record(root, RF_REC_ANSWERS, NULL), answers,
+                   NULL); /* without it, a dead member still shows in the mesh */
 }
 
 json_t *rf_cluster_answers_load(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" ANSWERS, root);
-    return rf_json_load(path, ANSWERS_MAX, NULL);
+    return rf_record_load(rf_record(root, RF_REC_ANSWERS, NULL));
 }
 
 /* NULL without a bundle. */

@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/description.h"
 #include "postinstall/model/mail.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/guest_tls.h"
@@ -22,12 +23,8 @@
 #include <string.h>
 
 enum {
-    RECORD_MAX = 4096,
     BACK_SECONDS = 60, /* for putting programs back: work of a moment, where the guest answers at all */
 };
-
-#define SEEDED "seeded.json"
-#define CONFIGURED RF_CONFIGURED_FILE
 
 void rf_configure_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_HEX])
 {
@@ -36,28 +33,13 @@ void rf_configure_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA2
     rf_sha256(text, strlen(text), ret_hex);
 }
 
-static int record(const struct rf_node_guest *guest, const char *file, const char *digest, const char *programs,
+static int record(const struct rf_node_guest *guest, enum rf_record_kind kind, const char *digest, const char *programs,
                   rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, file), *state = rf_guest_state_path(guest, "");
     char kept[RF_SHA256_HEX];
     rf_secret_kept_digest(guest, kept);
     rf_autojson json_t *json = json_pack("{s:s,s:s,s:s}", "digest", digest, "kept", kept, "programs", programs);
-    if (rf_make_dirs(state, 0700, err) < 0)
-        return -1;
-    return rf_json_save(path, json, err);
-}
-
-char *rf_configure_recorded(const char *path, const char *key)
-{
-    rf_autojson json_t *json = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
-    return rf_strdup(rf_json_string(json, key));
-}
-
-static char *recorded(const struct rf_node_guest *guest, const char *file, const char *key)
-{
-    rf_autofree char *path = rf_guest_state_path(guest, file);
-    return rf_configure_recorded(path, key);
+    return rf_record_save(rf_guest_record(guest, kind), json, err);
 }
 
 int rf_configure_seeded(const struct rf_node_guest *guest, rf_error **err)
@@ -65,21 +47,22 @@ int rf_configure_seeded(const struct rf_node_guest *guest, rf_error **err)
     char digest[RF_SHA256_HEX], programs[RF_SHA256_HEX];
     rf_configure_digest(guest, digest);
     rf_programs_digest(guest, programs); /* its image has them: both are of one medium */
-    return record(guest, SEEDED, digest, programs, err);
+    return record(guest, RF_REC_SEEDED, digest, programs, err);
 }
 
 /* The profile may have changed while the guest came up: it knows what its seed said. */
 int rf_configure_settled(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *digest = recorded(guest, SEEDED, "digest"), *programs = recorded(guest, SEEDED, "programs");
-    return record(guest, CONFIGURED, digest ? digest : "", programs ? programs : "", err);
+    rf_autofree char *digest = rf_record_string(rf_guest_record(guest, RF_REC_SEEDED), "digest"),
+                     *programs = rf_record_string(rf_guest_record(guest, RF_REC_SEEDED), "programs");
+    return record(guest, RF_REC_CONFIGURED, digest ? digest : "", programs ? programs : "", err);
 }
 
 /* Does it know the passwords that are kept for its probes? */
 static bool knows_kept(const struct rf_node_guest *guest)
 {
     char kept[RF_SHA256_HEX];
-    rf_autofree char *known = recorded(guest, CONFIGURED, "kept");
+    rf_autofree char *known = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "kept");
     rf_secret_kept_digest(guest, kept);
     return known && strcmp(known, kept) == 0;
 }
@@ -94,15 +77,16 @@ bool rf_configure_programs(const struct rf_node_guest *guest, const char *known)
 /* Have those failed in it as often as they are tried? */
 static bool refused(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_REFUSED_FILE), *programs = rf_programs_refused(path);
+    rf_autofree char *programs = rf_programs_refused(guest->node->root, guest->asked->name);
     return programs && rf_configure_programs(guest, programs);
 }
 
 /* Does it know all that it can be told? */
 static bool is_told(const struct rf_node_guest *guest)
 {
-    rf_autofree char *known = recorded(guest, CONFIGURED, "digest"), *certificate = rf_guest_certificate(guest),
-                     *programs = recorded(guest, CONFIGURED, "programs");
+    rf_autofree char *known = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "digest"),
+                     *certificate = rf_guest_certificate(guest),
+                     *programs = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "programs");
     rf_autojson json_t *pending = rf_secret_pending(guest);
     char digest[RF_SHA256_HEX];
     rf_configure_digest(guest, digest);
@@ -112,8 +96,8 @@ static bool is_told(const struct rf_node_guest *guest)
 
 bool rf_configure_postponed(const struct rf_node_guest *guest)
 {
-    rf_autofree char *known = recorded(guest, CONFIGURED, "digest"),
-                     *programs = recorded(guest, CONFIGURED, "programs");
+    rf_autofree char *known = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "digest"),
+                     *programs = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "programs");
     char digest[RF_SHA256_HEX];
     if (!known || !rf_guest_restoring(guest))
         return false;
@@ -157,12 +141,11 @@ static int document_of(const struct rf_node_guest *guest, char **ret_document, c
  * a failure the profile may be reverted, and after a kill the node may boot its former root. */
 static int forget(const struct rf_node_guest *guest, const char *key, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, CONFIGURED);
-    rf_autojson json_t *known = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    rf_autojson json_t *known = rf_record_load(rf_guest_record(guest, RF_REC_CONFIGURED));
     if (!known)
         return 0;
     json_object_set_new(known, key, json_string(""));
-    return rf_json_save(path, known, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_CONFIGURED), known, err);
 }
 
 /* What the guest is told, and by whom. */
@@ -206,7 +189,7 @@ static int tell_by_newer(const struct telling *telling, rf_error **ret_why, rf_e
 static int say_refused(const struct rf_node_guest *guest, const rf_error *why, rf_error **err)
 {
     bool again;
-    rf_autofree char *words = rf_error_text(why), *path = rf_guest_state_path(guest, RF_REFUSED_FILE);
+    rf_autofree char *words = rf_error_text(why), *path = rf_record_path(rf_guest_record(guest, RF_REC_REFUSED));
     if (rf_programs_refuse(guest, why, &again, err) < 0 || (!again && rf_snapshot_spent(guest, "configure", err) < 0))
         return -1;
     rf_autofree char *next = again ? rf_strdup("the next run retries the new programs")
@@ -225,7 +208,7 @@ static int note_told(const struct rf_node_guest *guest, const char *certificate,
 {
     if (certificate && rf_guest_certificate_keep(guest, certificate, err) < 0)
         return -1;
-    if (record(guest, CONFIGURED, digest, programs ? programs : "", err) < 0)
+    if (record(guest, RF_REC_CONFIGURED, digest, programs ? programs : "", err) < 0)
         return -1;
     return rf_secret_remove(guest, err);
 }
@@ -234,12 +217,13 @@ int rf_configure_run(struct rf_step_env *env, const struct rf_node_guest *guest,
 {
     rf_autosecret char *document = NULL;
     rf_autoerror rf_error *why = NULL;
-    rf_autofree char *certificate = NULL, *former = recorded(guest, CONFIGURED, "programs");
+    rf_autofree char *certificate = NULL,
+                     *former = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "programs");
     char digest[RF_SHA256_HEX], programs[RF_SHA256_HEX];
     const bool newer = !rf_configure_programs(guest, former) && !refused(guest);
     rf_configure_digest(guest, digest);
     rf_programs_digest(guest, programs);
-    rf_autofree char *known = recorded(guest, CONFIGURED, "digest");
+    rf_autofree char *known = rf_record_string(rf_guest_record(guest, RF_REC_CONFIGURED), "digest");
     if (document_of(guest, &document, &certificate, err) < 0 ||
         (known && strcmp(known, digest) != 0 && forget(guest, "digest", err) < 0))
         return -1;

@@ -10,13 +10,8 @@
 #include "postinstall/model/node.h"
 #include "postinstall/probe/agent.h"
 
-#define RF_CONFIGURED_FILE "configured.json" /* in the guest's state: the digest of what it has put into practice */
-
 /* Of the guest's description without what is issued for it (secrets, certificates: they are looked at by themselves). Pure. */
 void rf_configure_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_HEX]);
-
-/* What such a file says of "digest", or of "programs"; the caller frees it; NULL where there is none. */
-char *rf_configure_recorded(const char *path, const char *key);
 
 /* Are the programs with that digest (or NULL) those that this machine has for the guest? Also where it has none. */
 bool rf_configure_programs(const struct rf_node_guest *guest, const char *known);
@@ -34,7 +29,7 @@ int rf_configure_settled(const struct rf_node_guest *guest, rf_error **err);
 extern const struct rf_step_ops rf_step_guest_configure;
 
 /* The doing, with an agent of the caller's choice (tests). Where newer programs fail in the guest it gets the former ones back, is told by those, and *err says
- * so; RF_REFUSED_FILE is written. */
+ * so; RF_REC_REFUSED is written. */
 int rf_configure_run(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err);
 
 /* Whether changed settings or programs wait for the end of a live restore, during which no snapshot can protect the

@@ -14,6 +14,7 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/storage/image.h"
 
@@ -71,10 +72,10 @@ static bool is_removed(const struct rf_node_guest *guest, size_t index)
 {
     const char *root = guest->node->root, *name = guest->asked->name;
     rf_autofree char *pool = rf_location_of(root, name, index), *image = rf_pool_image(root, pool, name, index);
-    rf_autofree char *journal = rf_location_journal(root, name);
     struct stat status;
-    return is_recorded(guest, index) && !rf_exists(journal) && rf_pool_available(root, pool) &&
-           lstat(image, &status) < 0 && errno == ENOENT && !is_referenced(guest, image);
+    return is_recorded(guest, index) && !rf_record_exists(rf_record(root, RF_REC_POOL_MOVE, name)) &&
+           rf_pool_available(root, pool) && lstat(image, &status) < 0 && errno == ENOENT &&
+           !is_referenced(guest, image);
 }
 
 int rf_data_disks_forget_removed(const struct rf_node_guest *guest, rf_error **err)

@@ -211,15 +211,11 @@ static int still_absent(const char *path, rf_error **err)
 /* What an unfinished one has left (secrets, a hand-over) does not fit the new disk. Removed before that appears. */
 static int unsettle(const struct rf_node_guest *guest, rf_error **err)
 {
-    char born[RF_UUID_TEXT];
-    rf_autofree char *state = rf_guest_state_path(guest, ""), *mark = rf_guest_state_path(guest, "born");
-    rf_autofree char *all = rf_node_path(guest->node, "%s", RF_STATE_GUESTS);
-    rf_uuid_random(born);
+    rf_autofree char *state = rf_guest_directory(guest->node->root, guest->asked->name);
     if (rf_handed_over_remove(guest->node->root, guest->asked->name, err) < 0 || rf_remove_tree(state, err) < 0 ||
-        rf_make_dirs(all, 0700, err) < 0 || rf_make_dirs(state, 0700, err) < 0 ||
         rf_lineage_begin(guest, NULL, NULL, err) < 0)
         return -1;
-    return rf_write_file(mark, born, strlen(born), 0600, err);
+    return rf_guest_renew_born(guest, err);
 }
 
 static int resize(struct rf_step_env *env, const struct rf_node_guest *guest, const char *path, rf_error **err)

@@ -15,16 +15,16 @@
 #include "postinstall/model/description.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/lan_ports.h"
+#include "postinstall/model/record.h"
 #include "postinstall/secrets/secret.h"
 
 #include <string.h>
 
-enum { SECONDS = 300, RECORD_MAX = 4096, JOIN_PASSWORD_LENGTH = 64 };
+enum { SECONDS = 300, JOIN_PASSWORD_LENGTH = 64 };
 
 #define PROGRAM "/usr/lib/richtfest/enrol"
 #define PROBES_CONFIRMED "is enrolled with its own probe accounts"
 #define JOIN_DATA "join data: "
-#define RECORD "enrolled.json"
 
 static void add_account(json_t *request, const char *kind, char *name, const char *password)
 {
@@ -85,9 +85,7 @@ static bool same(const json_t *recorded, const json_t *now, const char *key)
 
 static bool is_recorded(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RECORD);
-    rf_autojson json_t *now = record_now(guest),
-                       *recorded = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    rf_autojson json_t *now = record_now(guest), *recorded = rf_record_load(rf_guest_record(guest, RF_REC_ENROLLED));
     bool no_secrets = !*rf_json_string(now, "secrets");
     return same(recorded, now, "request") && (no_secrets || same(recorded, now, "secrets"));
 }
@@ -128,16 +126,13 @@ int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
     if (guest->directory->existing && guest->node->profile->backup.read_only)
         return rf_fail(err, RF_FAILED, "with `backup.read_only`, the accounts in %s stay those of the original node",
                        guest->directory->zone);
-    rf_autofree char *path = rf_guest_state_path(guest, RECORD), *state = rf_guest_state_path(guest, "");
     rf_autojson json_t *pending = rf_secret_pending(guest), *request = request_of(guest, pending);
     rf_autojson json_t *now = record_now(guest);
-    if (rf_make_dirs(state, 0700, err) < 0)
-        return -1;
     if (guest->directory->existing && rf_existing_enrol(env, guest, request, err) < 0)
         return -1;
     if (!guest->directory->existing && enrol_with_probes(env, guest, directory, request, seconds, err) < 0)
         return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
-    return rf_json_save(path, now, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_ENROLLED), now, err);
 }
 
 static int enrol_apply(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -12,15 +12,15 @@
 #include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/record.h"
 #include "postinstall/storage/image.h"
 
 #include <dirent.h>
 #include <inttypes.h>
 #include <string.h>
 
-enum { RECORD_MAX = 4096, PAUSE_MAX = 8 };
+enum { PAUSE_MAX = 8 };
 
-#define RECORD "image.json"
 /* qcow2 keeps tables beside the disk's content: one cluster's 8 bytes per 64 KiB, its reference count, and headers. */
 static uint64_t largest_file(const struct rf_node_guest *guest)
 {
@@ -36,15 +36,14 @@ int rf_fetch_directory(const rf_node_model *model, rf_error **err)
 
 int rf_fetch_remember(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RECORD), *url = rf_url_public(rf_guest_fetch_url(guest));
+    rf_autofree char *url = rf_url_public(rf_guest_fetch_url(guest));
     rf_autojson json_t *json = json_pack("{s:s,s:s}", "sha256", rf_guest_fetch_sha256(guest), "url", url);
-    return rf_json_save(path, json, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_IMAGE), json, err);
 }
 
 char *rf_fetch_remembered(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RECORD);
-    rf_autojson json_t *json = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    rf_autojson json_t *json = rf_record_load(rf_guest_record(guest, RF_REC_IMAGE));
     return rf_strdup(rf_json_string(json, "sha256"));
 }
 

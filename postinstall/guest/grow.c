@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 
 #include <errno.h>
@@ -16,21 +17,15 @@ enum { SECONDS = 120, NOTHING_TO_GROW = 1 };
 #define DISK "/dev/vda"
 #define PARTITION "3"
 
-static char *path_of(const struct rf_node_guest *guest)
-{
-    return rf_guest_state_path(guest, "grown");
-}
-
 int rf_grow_remember(const struct rf_node_guest *guest, uint64_t bytes, rf_error **err)
 {
-    rf_autofree char *path = path_of(guest), *text = rf_format("%" PRIu64 "\n", bytes);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    rf_autofree char *text = rf_format("%" PRIu64 "\n", bytes);
+    return rf_record_write(rf_guest_record(guest, RF_REC_GROWN), text, err);
 }
 
 int rf_grow_forget(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = path_of(guest);
-    return rf_remove_file(path, err);
+    return rf_record_remove(rf_guest_record(guest, RF_REC_GROWN), err);
 }
 
 static enum rf_probe grow_probe(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -38,7 +33,7 @@ static enum rf_probe grow_probe(struct rf_step_env *env, const void *arg, rf_err
     (void)env;
     (void)err;
     const struct rf_node_guest *guest = arg;
-    rf_autofree char *path = path_of(guest), *known = rf_read_line(path);
+    rf_autofree char *known = rf_record_line(rf_guest_record(guest, RF_REC_GROWN));
     return known && strtoull(known, NULL, 10) >= guest->disk ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 

@@ -8,13 +8,14 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/health/guest_exec.h"
+#include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 
 #include <string.h>
 #include <sys/stat.h>
 #include <zlib.h>
 
-enum { TEXT_MAX = 256 << 10, RECORD_MAX = 4096, TRIES = 3 };
+enum { TEXT_MAX = 256 << 10, TRIES = 3 };
 
 #define PLACE "/usr/lib/richtfest"
 #define BRINGER                                                                                                        \
@@ -120,14 +121,9 @@ int rf_programs_back(struct rf_step_env *env, const struct rf_node_guest *guest,
     return 0;
 }
 
-static json_t *load(const char *path)
+char *rf_programs_refused(const char *root, const char *name)
 {
-    return rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
-}
-
-char *rf_programs_refused(const char *path)
-{
-    rf_autojson json_t *known = load(path);
+    rf_autojson json_t *known = rf_record_load(rf_record(root, RF_REC_REFUSED, name));
     return rf_json_integer(known, "tries", 0) >= TRIES ? rf_strdup(rf_json_string(known, "programs")) : NULL;
 }
 
@@ -135,18 +131,16 @@ int rf_programs_refuse(const struct rf_node_guest *guest, const rf_error *why, b
 {
     char digest[RF_SHA256_HEX];
     rf_programs_digest(guest, digest);
-    rf_autofree char *path = rf_guest_state_path(guest, RF_REFUSED_FILE), *words = rf_error_text(why),
-                     *line = rf_probe_last_line(words);
-    rf_autojson json_t *before = load(path);
+    rf_autofree char *words = rf_error_text(why), *line = rf_probe_last_line(words);
+    rf_autojson json_t *before = rf_record_load(rf_guest_record(guest, RF_REC_REFUSED));
     const char *known = rf_json_string(before, "programs");
     const json_int_t tries = known && strcmp(known, digest) == 0 ? rf_json_integer(before, "tries", 0) : 0;
     rf_autojson json_t *now = json_pack("{s:s,s:I,s:s}", "programs", digest, "tries", tries + 1, "words", line);
     *ret_again = tries + 1 < TRIES;
-    return rf_json_save(path, now, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_REFUSED), now, err);
 }
 
 int rf_programs_taken(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_REFUSED_FILE);
-    return rf_remove_file(path, err);
+    return rf_record_remove(rf_guest_record(guest, RF_REC_REFUSED), err);
 }

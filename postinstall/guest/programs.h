@@ -25,11 +25,8 @@ int rf_programs_keep(struct rf_step_env *env, const struct rf_node_guest *guest,
 int rf_programs_back(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, unsigned seconds,
                      rf_error **err);
 
-/* In the guest's state, where newer programs have failed in it and the former ones worked: {"programs": digest, "tries", "words"}. */
-#define RF_REFUSED_FILE "refused.json"
-
 /* What such a file says of programs that are not tried again: their digest, the caller frees it. NULL: none. */
-char *rf_programs_refused(const char *path);
+char *rf_programs_refused(const char *root, const char *name);
 
 /* Notes that those which this machine has now have failed once more. *ret_again: they are tried again, as it may have been the moment. */
 int rf_programs_refuse(const struct rf_node_guest *guest, const rf_error *why, bool *ret_again, rf_error **err);

@@ -14,6 +14,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/model/record.h"
 #include "postinstall/secrets/secret.h"
 
 #include <errno.h>
@@ -70,8 +71,8 @@ static int settle_apply(struct rf_step_env *env, const void *arg, rf_error **err
     const struct rf_node_guest *guest = arg;
     if (rf_seed_read(env, guest, err) < 0)
         return -1;
-    rf_autofree char *seed = rf_guest_seed_path(guest), *mark = rf_guest_state_path(guest, "settled.json");
-    rf_autofree char *directory = rf_guest_state_path(guest, ""), *artefacts = rf_guest_artefacts_path(guest);
+    rf_autofree char *seed = rf_guest_seed_path(guest);
+    rf_autofree char *artefacts = rf_guest_artefacts_path(guest);
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
     if (!connection)
         return -1;
@@ -90,11 +91,11 @@ static int settle_apply(struct rf_step_env *env, const void *arg, rf_error **err
         return -1;
     if (rf_remove_file(seed, err) < 0 || rf_artefact_drop_drive(guest, err) < 0)
         return -1;
-    if (rf_secret_handed_over(guest, err) < 0 || rf_make_dirs(directory, 0700, err) < 0 ||
-        rf_configure_settled(guest, err) < 0 || rf_grow_remember(guest, guest->disk, err) < 0)
+    if (rf_secret_handed_over(guest, err) < 0 || rf_configure_settled(guest, err) < 0 ||
+        rf_grow_remember(guest, guest->disk, err) < 0)
         return -1;
     rf_autojson json_t *facts = json_pack("{s:s,s:s}", "uuid", guest->uuid, "recipe", guest->recipe->name);
-    if (rf_json_save(mark, facts, err) < 0)
+    if (rf_record_save(rf_guest_record(guest, RF_REC_SETTLED), facts, err) < 0)
         return -1;
     rf_artefact_tidy(guest->node);
     return rf_secret_remove(guest,

@@ -5,10 +5,9 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/model/description.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
-
-enum { FILE_MAX = 1 << 20 };
 
 /* Of the guest's description, and how the profile calls it. */
 static const struct {
@@ -27,8 +26,7 @@ static json_t *wanted(const struct rf_node_guest *guest)
 
 static json_t *recorded(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_UNTOLD_FILE);
-    return rf_exists(path) ? rf_json_load(path, FILE_MAX, NULL) : NULL;
+    return rf_record_load(rf_guest_record(guest, RF_REC_UNTOLD));
 }
 
 static enum rf_probe untold_probe(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -53,10 +51,10 @@ static char *changed(const json_t *then, const json_t *now)
 
 static int remember_admins(const struct rf_node_guest *guest, json_t *admins, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_FORMER_ADMINS_FILE);
-    rf_autojson json_t *former = rf_json_load(path, FILE_MAX, NULL) ?: json_pack("{s:[]}", "admins");
+    rf_autojson json_t *former =
+        rf_record_load(rf_guest_record(guest, RF_REC_FORMER_ADMINS)) ?: json_pack("{s:[]}", "admins");
     json_array_extend(json_object_get(former, "admins"), admins);
-    return rf_json_save(path, former, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_FORMER_ADMINS), former, err);
 }
 
 /* Said before it is written down: a kill between them says it twice. */
@@ -65,7 +63,6 @@ static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err
     const struct rf_node_guest *guest = arg;
     rf_autojson json_t *now = wanted(guest), *then = recorded(guest);
     rf_autofree char *names = then ? changed(then, now) : NULL;
-    rf_autofree char *path = rf_guest_state_path(guest, RF_UNTOLD_FILE), *state = rf_guest_state_path(guest, "");
     if (names)
         rf_emit_message(env->events, RF_PROGRESS,
                         "profile changes are not applied to %s (%s), because recipe '%s' does not reconfigure its "
@@ -74,7 +71,7 @@ static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err
                         strstr(names, "node.admins") ? "; admins removed from node.admins can still log in" : "");
     if (names && strstr(names, "node.admins") && remember_admins(guest, json_object_get(then, "admins"), err) < 0)
         return -1;
-    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_json_save(path, now, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_UNTOLD), now, err);
 }
 
 const struct rf_step_ops rf_step_untold = {"untold", untold_probe, untold_apply, NULL};

@@ -8,10 +8,5 @@
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 
-/* In the guest's state: what it was told, or a person was told to tell it. Written when that changes. */
-#define RF_UNTOLD_FILE "untold.json"
-/* {"admins": […]} as in that file: those of earlier profiles, whose keys the guest may still accept. */
-#define RF_FORMER_ADMINS_FILE "former-admins.json"
-
 /* Says it, once for each change. Argument: rf_node_guest whose recipe has no `configure`. A guest that was never looked at before is taken as it is. */
 extern const struct rf_step_ops rf_step_untold;

@@ -8,10 +8,11 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/context.h"
 #include "postinstall/libvirt/definition.h"
+#include "postinstall/model/record.h"
 
 #include <sys/stat.h>
 
-enum { LIBVIRT_SECONDS = 30, LAST_SECONDS = 25, RECORD_MAX = 16 << 20 };
+enum { LIBVIRT_SECONDS = 30, LAST_SECONDS = 25 };
 
 /* Exists from the guest's start to its stop, and holds the signature of what was published last. */
 static char *mark_path(const char *name)
@@ -36,8 +37,7 @@ static void add_times(char **signature, const char *pattern)
 /* Changes whenever libvirt, QEMU or swtpm writes a part of the record. */
 static char *signature_of(const char *name)
 {
-    rf_autofree char *path = rf_format(RF_STATE_GUESTS "/%s/definition.json", name);
-    rf_autojson json_t *definition = rf_json_load(path, RECORD_MAX, NULL);
+    rf_autojson json_t *definition = rf_record_load(rf_record("", RF_REC_DEFINITION, name));
     rf_autofirmware struct rf_firmware firmware = rf_definition_firmware("", definition);
     rf_autofree char *domain = rf_format("/etc/libvirt/qemu/%s.xml", name);
     rf_autofree char *snapshots = rf_format("/var/lib/libvirt/qemu/snapshot/%s", name);

@@ -12,6 +12,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/record.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/owner.h"
 #include "postinstall/storage/pool.h"
@@ -53,13 +54,13 @@ static void add_replica(json_t *report, const rf_profile *profile, const struct 
     rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
     const rf_node_model node = {.profile = profile, .root = (char *)"", .libvirt = libvirt};
     const struct rf_drbd_state state = rf_drbd_replica_state(replica);
-    rf_autofree char *records = rf_format(RF_STATE_GUESTS "/%s/definition.json", replica->guest);
     uint64_t memory = 0;
     const bool answered = rf_domain_memory_left(&node, &memory, NULL) == 0;
     json_object_update_new(report,
                            json_pack("{s:s,s:s,s:s,s:i,s:b,s:b,s:I}", "connection", state.connection, "disk",
                                      state.disk, "peer_disk", state.peer_disk, "synced", state.synced, "records",
-                                     rf_exists(records), "libvirt", answered, "memory", (json_int_t)memory));
+                                     rf_record_exists(rf_record("", RF_REC_DEFINITION, replica->guest)), "libvirt",
+                                     answered, "memory", (json_int_t)memory));
     if (replica->pool)
         add_pool(report, &node, replica);
 }

@@ -8,6 +8,7 @@
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/probe/probe.h"
 
@@ -15,19 +16,11 @@
 #include <pthread.h>
 #include <string.h>
 
-#define DIRECTORY RF_STATE_DIR "/conditions"
-
-enum { RECORD_MAX = 8 << 20, FILESYSTEMS_MAX = 32, AGENT_SECONDS = 10, REPORT_SECONDS = 30, REPORT_INTERVAL = 3600 };
-
-static char *record_path(const rf_node_model *model, const char *name)
-{
-    return rf_node_path(model, DIRECTORY "/%s.json", name);
-}
+enum { FILESYSTEMS_MAX = 32, AGENT_SECONDS = 10, REPORT_SECONDS = 30, REPORT_INTERVAL = 3600 };
 
 json_t *rf_condition_load(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = record_path(guest->node, guest->asked->name);
-    return rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    return rf_record_load(rf_record(guest->node->root, RF_REC_CONDITION, guest->asked->name));
 }
 
 bool rf_condition_is_current(const struct rf_node_guest *guest, const json_t *record)
@@ -131,10 +124,9 @@ void rf_condition_check(const struct rf_node_guest *guest, rf_agent *agent, bool
     json_object_set_new(record, "filesystems", filesystems_of(infos));
     if (!rf_guest_foreign(guest) && (thorough || report_due(record, now)))
         ask_report(guest, agent, record, now);
-    rf_autofree char *directory = rf_node_path(guest->node, DIRECTORY);
-    rf_autofree char *path = record_path(guest->node, guest->asked->name);
-    if (rf_condition_is_current(guest, record) && rf_make_dirs(directory, 0700, NULL) == 0)
-        rf_json_save(path, record, NULL); /* on failure, the next check tries again */
+    if (rf_condition_is_current(guest, record))
+        rf_record_save(rf_record(guest->node->root, RF_REC_CONDITION, guest->asked->name), record,
+                       NULL); /* on failure, the next check tries again */
 }
 
 static void *check_one(void *data)
@@ -158,6 +150,5 @@ void rf_condition_check_all(const rf_node_model *model)
 
 int rf_condition_remove(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *path = record_path(model, name);
-    return rf_remove_file(path, err);
+    return rf_record_remove(rf_record(model->root, RF_REC_CONDITION, name), err);
 }

@@ -13,6 +13,7 @@
 #include "postinstall/health/silence.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/workers.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/ca.h"
@@ -30,7 +31,6 @@ enum {
     TELL_SECONDS =
         15, /* an unchanged answer is told again after this; consoles show it less often (base/run/repetition.h) */
     TAIL_BYTES = 3000,
-    RECORD_MAX = 65536,
 };
 
 static enum rf_health ask_one(const struct rf_node_guest *guest, const struct rf_recipe_probe *probe, rf_agent *agent,
@@ -93,21 +93,17 @@ bool rf_health_all_ok(const json_t *results, size_t probes)
 
 json_t *rf_health_recorded(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, "health.json");
-    return rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    return rf_record_load(rf_guest_record(guest, RF_REC_HEALTH));
 }
 
 static int record(const struct rf_node_guest *guest, json_t *results, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, "health.json"), *directory = rf_guest_state_path(guest, "");
     char now[32];
     time_t seconds = time(NULL);
     struct tm utc;
     strftime(now, sizeof(now), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &utc));
     rf_autojson json_t *health = json_pack("{s:s,s:O}", "since", now, "probes", results);
-    if (rf_make_dirs(directory, 0700, err) < 0)
-        return -1;
-    return rf_json_save(path, health, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_HEALTH), health, err);
 }
 
 char *rf_console_tail(const struct rf_node_guest *guest)

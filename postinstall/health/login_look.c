@@ -5,6 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/health/probe_record.h"
+#include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 
 #include <stdlib.h>
@@ -17,13 +18,11 @@ enum {
     TURN = 60 * MINUTE,
     AFTER_MISS = 20 * MINUTE,
     MISSES = 2, /* a directory that is just being started again is no outage */
-    RECORD_MAX = 65536,
 };
 
 static json_t *load(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LOGINS_FILE);
-    return rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    return rf_record_load(rf_guest_record(guest, RF_REC_LOGINS));
 }
 
 static bool has_logins(const struct rf_node_guest *guest)
@@ -75,10 +74,9 @@ static bool asked(const struct rf_node_guest *guest, const json_t *probes)
 /* What can't be written is asked again by the next look: no failure. */
 static void note(const struct rf_node_guest *guest, json_int_t misses, const char *words)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LOGINS_FILE);
     rf_autojson json_t *record =
         json_pack("{s:I,s:I,s:s*}", "at", (json_int_t)time(NULL), "misses", misses, "words", words);
-    rf_json_save(path, record, NULL);
+    rf_record_save(rf_guest_record(guest, RF_REC_LOGINS), record, NULL);
 }
 
 char *rf_login_wrong(const struct rf_node_guest *guest, const json_t *probes, bool others_well)

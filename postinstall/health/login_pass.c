@@ -9,6 +9,7 @@
 #include "base/core/units.h"
 #include "postinstall/health/booting.h"
 #include "postinstall/health/status_ask.h"
+#include "postinstall/model/record.h"
 #include "postinstall/network/isolation.h"
 #include "postinstall/network/proxy.h"
 
@@ -16,25 +17,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { RECORD_MAX = 65536 };
-
 #define FAILURE_FILE "failure" /* rewritten whenever a probe of the guest fails */
 
-/* Every reconfiguration, enrolment, restore or rollback rewrites or removes at least one of these. */
-static const char *const state_files[] = {"born",  "configured.json", "enrolled.json",
-                                          "grown", "certificate.pem", "kept.json"};
-
-static char *path_of(const struct rf_node_guest *guest, const char *file)
+static struct rf_record record_of(const struct rf_node_guest *guest, const char *file)
 {
-    return rf_node_path(guest->node, RF_RUN_DIR "/login-passes/%s/%s", guest->asked->name, file);
-}
-
-/* A probe's name may contain any character. */
-static char *record_path(const struct rf_node_guest *guest, const struct rf_recipe_probe *probe)
-{
-    char digest[RF_SHA256_HEX];
-    rf_sha256(probe->name, strlen(probe->name), digest);
-    return path_of(guest, digest);
+    return (struct rf_record){guest->node->root, RF_REC_LOGIN_PASS, guest->asked->name, .part = file};
 }
 
 /* Appends text that changes whenever the file is written, even with the same content. Frees `path`. */
@@ -52,8 +39,9 @@ static void add_guest(char **text, const struct rf_node_guest *guest)
 {
     add_version(text, rf_booting_pid_path(guest));
     add_version(text, rf_guest_console_path(guest)); /* the only trace of a reboot from inside the guest */
-    for (size_t i = 0; i < RF_COUNT(state_files); i++)
-        add_version(text, rf_guest_state_path(guest, state_files[i]));
+    for (enum rf_record_kind kind = 0; kind < RF_RECORD_KINDS; kind++)
+        if (rf_record_has(kind, RF_RECORD_ENDS_LOGINS))
+            add_version(text, rf_record_path(rf_guest_record(guest, kind)));
 }
 
 /* A digest of what the login depends on. */
@@ -76,9 +64,9 @@ static char *conditions_of(const struct rf_node_guest *guest, const struct rf_re
 static char *failures_of(const struct rf_node_guest *guest)
 {
     char *text = NULL;
-    add_version(&text, path_of(guest, FAILURE_FILE));
+    add_version(&text, rf_record_path(record_of(guest, FAILURE_FILE)));
     if (guest->directory)
-        add_version(&text, path_of(guest->directory, FAILURE_FILE));
+        add_version(&text, rf_record_path(record_of(guest->directory, FAILURE_FILE)));
     return text;
 }
 
@@ -93,25 +81,19 @@ json_t *rf_login_pass_begin(const struct rf_node_guest *guest, const struct rf_r
                      (int)getpid());
 }
 
-static int store(const struct rf_node_guest *guest, const char *path, const char *text)
-{
-    rf_autofree char *directory = path_of(guest, "");
-    return rf_make_dirs(directory, 0700, NULL) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, NULL);
-}
-
 void rf_login_pass_end(const struct rf_node_guest *guest, const struct rf_recipe_probe *probe, json_t *pass,
                        enum rf_health health, const char *words)
 {
-    rf_autofree char *path = record_path(guest, probe), *failure = path_of(guest, FAILURE_FILE);
+    char digest[RF_SHA256_HEX]; /* a probe's name may contain any character */
+    rf_sha256(probe->name, strlen(probe->name), digest);
     if (health != RF_HEALTH_OK) {
-        rf_autofree char *directory = path_of(guest, "");
-        unlink(path);
-        if (store(guest, failure, "") < 0) /* /run may be full */
+        rf_autofree char *directory = rf_record_directory(record_of(guest, digest));
+        rf_record_remove(record_of(guest, digest), NULL);
+        if (rf_record_write(record_of(guest, FAILURE_FILE), "", NULL) < 0) /* /run may be full */
             rf_remove_tree(directory, NULL);
     } else if (pass) {
         json_object_set_new(pass, "words", json_string(words));
-        rf_autofree char *text = rf_json_text(pass);
-        store(guest, path, text);
+        rf_record_save(record_of(guest, digest), pass, NULL);
     }
 }
 
@@ -124,9 +106,10 @@ static bool same(const json_t *left, const json_t *right, const char *key)
 static json_t *load(const struct rf_node_guest *guest, const struct rf_recipe_probe *probe, double since,
                     const char *key)
 {
-    rf_autofree char *path = record_path(guest, probe);
+    char digest[RF_SHA256_HEX];
+    rf_sha256(probe->name, strlen(probe->name), digest);
     rf_autojson json_t *present = rf_login_pass_begin(guest, probe);
-    rf_autojson json_t *pass = present ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    rf_autojson json_t *pass = present ? rf_record_load(record_of(guest, digest)) : NULL;
     const bool holds = same(pass, present, "conditions") && same(pass, present, key) &&
                        json_number_value(json_object_get(pass, "at")) > since;
     return holds ? RF_STEAL(pass) : NULL;

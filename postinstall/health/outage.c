@@ -12,6 +12,7 @@
 #include "postinstall/libvirt/off.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 
 #include <stdlib.h>
@@ -19,23 +20,21 @@
 #include <unistd.h>
 
 /* How many looks in a row have found it not well, and one more when somebody was told; there is no file as long as it is well. */
-#define FILE_NAME "outage"
-#define MESSAGE_FILE "outage-message" /* of the latest outage */
 
 static void write_count(const struct rf_node_guest *guest, unsigned long looks)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME), *text = rf_format("%lu\n", looks);
-    rf_write_file(path, text, strlen(text), 0600, NULL); /* else it is told again */
+    rf_autofree char *text = rf_format("%lu\n", looks);
+    rf_record_write(rf_guest_record(guest, RF_REC_OUTAGE), text, NULL); /* else it is told again */
 }
 
 enum rf_outage rf_outage_note(const struct rf_node_guest *guest, bool well, bool at_once)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME), *known = rf_read_line(path);
+    rf_autofree char *known = rf_record_line(rf_guest_record(guest, RF_REC_OUTAGE));
     const unsigned long before = known ? strtoul(known, NULL, 10) : 0;
     if (well && before >= RF_OUTAGE_LOOKS)
         return RF_OUTAGE_OVER;
     if (well)
-        unlink(path);
+        rf_record_remove(rf_guest_record(guest, RF_REC_OUTAGE), NULL);
     if (well || before > RF_OUTAGE_LOOKS)
         return RF_OUTAGE_NO_NEWS;
     const unsigned long now = at_once || before + 1 > RF_OUTAGE_LOOKS ? RF_OUTAGE_LOOKS : before + 1;
@@ -45,11 +44,11 @@ enum rf_outage rf_outage_note(const struct rf_node_guest *guest, bool well, bool
 
 char *rf_outage_message(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME), *looks = rf_read_line(path);
+    rf_autofree char *looks = rf_record_line(rf_guest_record(guest, RF_REC_OUTAGE));
     if (!looks || strtoul(looks, NULL, 10) < RF_OUTAGE_LOOKS)
         return NULL;
-    rf_autofree char *message = rf_guest_state_path(guest, MESSAGE_FILE);
-    return rf_read_line(message) ?: rf_format("%s is unhealthy", guest->asked->name);
+    return rf_record_line(rf_guest_record(guest, RF_REC_OUTAGE_MESSAGE))
+               ?: rf_format("%s is unhealthy", guest->asked->name);
 }
 
 void rf_outage_told(const rf_node_model *model, const json_t *news)
@@ -57,9 +56,8 @@ void rf_outage_told(const rf_node_model *model, const json_t *news)
     for (size_t i = 0; i < json_array_size(news); i++) {
         const json_t *one = json_array_get(news, i);
         const struct rf_node_guest *guest = rf_node_guest_named(model, rf_json_string(one, "guest"));
-        rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
         if (rf_json_true(one, "over"))
-            unlink(path);
+            rf_record_remove(rf_guest_record(guest, RF_REC_OUTAGE), NULL);
         else
             write_count(guest, RF_OUTAGE_LOOKS + 1);
     }
@@ -176,11 +174,10 @@ json_t *rf_outage_judge(const rf_node_model *model, const json_t *looks, bool al
         rf_autofree char *message =
             well ? rf_format("%s is healthy again", guest->asked->name)
                  : rf_format("%s is unhealthy: %s%s", guest->asked->name, rf_json_string(look, "words"), then);
-        rf_autofree char *path = rf_guest_state_path(guest, MESSAGE_FILE);
         if (well)
-            unlink(path);
+            rf_record_remove(rf_guest_record(guest, RF_REC_OUTAGE_MESSAGE), NULL);
         else
-            rf_write_file(path, message, strlen(message), 0600, NULL);
+            rf_record_write(rf_guest_record(guest, RF_REC_OUTAGE_MESSAGE), message, NULL);
         json_array_append_new(
             news, json_pack("{s:s,s:b,s:s}", "guest", guest->asked->name, "over", well, "message", message));
     }

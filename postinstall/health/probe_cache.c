@@ -6,15 +6,14 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/health/status_ask.h"
+#include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 
 #include <string.h>
 
-enum { RESULT_MAX = 1 << 20 };
-
 static char *directory_of(const struct rf_node_guest *guest)
 {
-    return rf_node_path(guest->node, RF_RUN_DIR "/probes/%s", guest->asked->name);
+    return rf_record_directory(rf_guest_record(guest, RF_REC_PROBE_RESULT));
 }
 
 /* One file per probe, so that concurrent checks cannot bring back each other's older results. */
@@ -40,7 +39,7 @@ static json_t *load_result(const struct rf_node_guest *guest, size_t index, time
 {
     const struct rf_recipe_probe *probe = &guest->recipe->probes[index];
     rf_autofree char *path = path_of(guest, index);
-    rf_autojson json_t *result = rf_json_load(path, RESULT_MAX, NULL);
+    rf_autojson json_t *result = rf_record_load_from(RF_REC_PROBE_RESULT, path, NULL);
     if (!rf_json_is(result, "probe", probe->name))
         return json_pack("{s:s,s:s,s:s,s:b}", "probe", probe->name, "state", "unknown", "words", "not checked yet",
                          "stale", 1);

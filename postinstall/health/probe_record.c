@@ -5,13 +5,10 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/health/probe_cache.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 #include <time.h>
-
-enum { RECORD_MAX = 1 << 20 };
-
-#define FILE_NAME "probes.json"
 
 static char *now_text(void)
 {
@@ -55,9 +52,8 @@ static json_t *kept(const json_t *result)
 
 void rf_probe_record(const struct rf_node_guest *guest, json_t *results)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME), *state = rf_guest_state_path(guest, ""),
-                     *now = now_text();
-    rf_autojson json_t *before = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    rf_autofree char *now = now_text();
+    rf_autojson json_t *before = rf_record_load(rf_guest_record(guest, RF_REC_PROBES));
     rf_autojson json_t *after = before ? json_copy(before) : json_object(); /* not all are asked each time */
     bool news = false;
     for (size_t i = 0; i < json_array_size(results); i++) {
@@ -67,12 +63,11 @@ void rf_probe_record(const struct rf_node_guest *guest, json_t *results)
         json_object_set_new(after, name, kept(result));
         rf_probe_cache_store(guest, result, time(NULL));
     }
-    if (news && rf_make_dirs(state, 0700, NULL) == 0)
-        rf_json_save(path, after, NULL);
+    if (news)
+        rf_record_save(rf_guest_record(guest, RF_REC_PROBES), after, NULL);
 }
 
 void rf_login_forget(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LOGINS_FILE);
-    unlink(path);
+    rf_record_remove(rf_guest_record(guest, RF_REC_LOGINS), NULL);
 }

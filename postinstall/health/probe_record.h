@@ -8,7 +8,5 @@
  * and remembers what has changed. What can't be written is asked again the next time: no failure. */
 void rf_probe_record(const struct rf_node_guest *guest, json_t *results);
 
-#define RF_LOGINS_FILE "logins" /* {"at": seconds since 1970, "misses": in a row, "words": of the last one} */
-
 /* What was known of its logins says nothing any more: it does not run, or all of its probes have just said ok. */
 void rf_login_forget(const struct rf_node_guest *guest);

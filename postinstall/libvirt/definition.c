@@ -10,12 +10,11 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
-#define RECORD "definition.json"
-
-enum { FORMAT = 1, RECORD_MAX = 16 << 20 };
+enum { FORMAT = 1 };
 
 struct snapshots {
     virDomainSnapshotPtr *items;
@@ -172,8 +171,8 @@ int rf_definition_save_in(rf_libvirt *libvirt, const char *root, const char *nam
     const struct rf_firmware dropped = {own.nvram ? NULL : copy.nvram, own.tpm ? NULL : copy.tpm};
     if (!state || rf_make_dirs(directory, 0700, err) < 0 || rf_firmware_write(state, &copy, err) < 0)
         return -1;
-    rf_autofree char *path = rf_format("%s/" RECORD, directory);
-    rf_autojson json_t *recorded = rf_json_load(path, RECORD_MAX, NULL);
+    rf_autofree char *path = rf_format("%s/%s", directory, rf_record_file(RF_REC_DEFINITION));
+    rf_autojson json_t *recorded = rf_record_load_from(RF_REC_DEFINITION, path, NULL);
     if (!json_equal(recorded, definition) && rf_json_save(path, definition, err) < 0)
         return -1;
     return rf_firmware_remove(&dropped, err);
@@ -191,8 +190,8 @@ int rf_definition_restore_from(rf_libvirt *libvirt, const char *root, const char
                                rf_error **err)
 {
     struct rf_domain_status status;
-    rf_autofree char *path = rf_format("%s/" RECORD, directory);
-    rf_autojson json_t *definition = rf_json_load(path, RECORD_MAX, err);
+    rf_autofree char *path = rf_format("%s/%s", directory, rf_record_file(RF_REC_DEFINITION));
+    rf_autojson json_t *definition = rf_record_load_from(RF_REC_DEFINITION, path, err);
     rf_autofirmware struct rf_firmware own = rf_definition_firmware(root, definition), copy = firmware_in(directory);
     if (!definition || rf_domain_status(libvirt, name, &status, err) < 0)
         return -1;
@@ -204,18 +203,17 @@ int rf_definition_restore_from(rf_libvirt *libvirt, const char *root, const char
 
 json_t *rf_definition_stored(const char *root, const char *name)
 {
-    rf_autofree char *path = rf_format("%s" RF_STATE_GUESTS "/%s/" RECORD, root, name);
-    return rf_json_load(path, RECORD_MAX, NULL);
+    return rf_record_load(rf_record(root, RF_REC_DEFINITION, name));
 }
 
 int rf_definition_save(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
 {
-    rf_autofree char *directory = rf_format("%s" RF_STATE_GUESTS "/%s", root, name);
+    rf_autofree char *directory = rf_guest_directory(root, name);
     return rf_definition_save_in(libvirt, root, name, directory, err);
 }
 
 int rf_definition_restore(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
 {
-    rf_autofree char *directory = rf_format("%s" RF_STATE_GUESTS "/%s", root, name);
+    rf_autofree char *directory = rf_guest_directory(root, name);
     return rf_definition_restore_from(libvirt, root, name, directory, err);
 }

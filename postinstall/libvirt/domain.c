@@ -25,6 +25,7 @@
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/restoring.h"
@@ -334,11 +335,12 @@ const struct rf_step_ops rf_step_domain = {"domain", domain_probe, domain_apply,
 static enum rf_probe start_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;
-    rf_autofree char *retired = rf_guest_state_path(arg, RF_RETIRED_FILE);
     int running = rf_domain_running(arg, err);
     if (running > 0 && rf_answers_require_inserted(arg, err) < 0)
         return RF_PROBE_ERROR;
-    return running < 0 ? RF_PROBE_ERROR : running && !rf_exists(retired) ? RF_PROBE_DONE : RF_PROBE_TODO;
+    return running < 0                                                          ? RF_PROBE_ERROR
+           : running && !rf_record_exists(rf_guest_record(arg, RF_REC_RETIRED)) ? RF_PROBE_DONE
+                                                                                : RF_PROBE_TODO;
 }
 
 static uint64_t meminfo(const char *text, const char *key)

@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -50,12 +51,11 @@ enum { PATIENCE = RF_RETIRE_SECONDS, POLL_MS = 1000 };
 /* A clock that was set back makes the call younger, never the waiting longer than the whole time. */
 static unsigned seconds_left(const struct rf_node_guest *guest, virDomainPtr domain)
 {
-    struct stat status;
-    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE), *asked = rf_read_line(mark),
-                     *runs = rf_format("%u", virDomainGetID(domain));
-    if (!asked || strcmp(asked, runs) != 0 || stat(mark, &status) < 0)
+    const struct rf_record mark = rf_guest_record(guest, RF_REC_RETIRED);
+    rf_autofree char *asked = rf_record_line(mark), *runs = rf_format("%u", virDomainGetID(domain));
+    if (!rf_same(asked, runs))
         return 0;
-    const time_t now = time(NULL), age = now > status.st_mtime ? now - status.st_mtime : 0;
+    const time_t now = time(NULL), since = rf_record_time(mark), age = now > since ? now - since : 0;
     return age < PATIENCE ? (unsigned)(PATIENCE - age) : 0;
 }
 
@@ -81,8 +81,7 @@ int rf_retire_outlast(struct rf_step_env *env, const struct rf_node_guest *guest
 
 void rf_retire_forget(const struct rf_node_guest *guest)
 {
-    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE);
-    unlink(mark);
+    rf_record_remove(rf_guest_record(guest, RF_REC_RETIRED), NULL);
 }
 
 bool rf_off_was_shut_down(const struct rf_node_guest *guest)

@@ -22,10 +22,6 @@ enum rf_off rf_off_why(virDomainPtr domain, const char **ret_words);
 /* Whether the guest's domain is RF_OFF_SHUT. */
 bool rf_off_was_shut_down(const struct rf_node_guest *guest);
 
-/* In the guest's state, from then until it runs for the profile again: it was the node that shut it down, and no person. Holds libvirt's number of
- * the machine that was told to, which is another one after each start, and is as old as the last call. */
-#define RF_RETIRED_FILE "retired"
-
 /* How long a retired guest may take to shut down. */
 #define RF_RETIRE_SECONDS 300
 

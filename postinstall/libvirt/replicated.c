@@ -11,10 +11,11 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
-enum { RECORD_MAX = 16 << 20, COMMAND_LINE_MAX = 1 << 20, BUTTON_SECONDS = 10 };
+enum { COMMAND_LINE_MAX = 1 << 20, BUTTON_SECONDS = 10 };
 
 pid_t rf_domain_process(const char *name)
 {
@@ -83,22 +84,23 @@ bool rf_definition_set_disks(json_t *definition, const struct rf_replica *replic
 int rf_domain_set_disks(rf_libvirt *libvirt, const struct rf_replica *replica, bool on_devices, rf_error **err)
 {
     const char *name = replica->guest;
-    rf_autofree char *journal = rf_format(RF_STATE_GUESTS "/%s/definition.local", name);
-    const bool interrupted = rf_exists(journal);
+    rf_autofree char *journal = rf_record_path(rf_record("", RF_REC_NEXT_DEFINITION, name));
+    const bool interrupted = rf_record_exists(rf_record("", RF_REC_NEXT_DEFINITION, name));
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     if (!domain)
         return -1;
     if (virDomainSetAutostart(domain, 0) < 0)
         return rf_libvirt_fail(err, "cannot disable autostart of guest %s", name);
-    rf_autojson json_t *definition =
-        interrupted ? rf_json_load(journal, RECORD_MAX, err) : rf_definition_read(libvirt, name, err);
+    rf_autojson json_t *definition = interrupted ? rf_record_load_from(RF_REC_NEXT_DEFINITION, journal, err)
+                                                 : rf_definition_read(libvirt, name, err);
     if (!definition)
         return -1;
     if (!rf_definition_set_disks(definition, replica, on_devices) && !interrupted)
         return 0;
-    if (rf_json_save(journal, definition, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
+    if (rf_record_save(rf_record("", RF_REC_NEXT_DEFINITION, name), definition, err) < 0 ||
+        rf_definition_write(libvirt, definition, err) < 0)
         return -1;
-    return rf_remove_file(journal, err);
+    return rf_record_remove(rf_record("", RF_REC_NEXT_DEFINITION, name), err);
 }
 
 /* A guest that is still booting misses the first press of the button. */

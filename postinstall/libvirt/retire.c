@@ -8,6 +8,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/overlay.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
@@ -41,9 +42,8 @@ static enum rf_probe retire_probe(struct rf_step_env *env, const void *arg, rf_e
 /* From here on it was the node that shut it down, whatever becomes of this run. */
 static int leave_mark(const struct rf_node_retired *retired, virDomainPtr domain, rf_error **err)
 {
-    rf_autofree char *state = rf_node_path(retired->node, RF_STATE_GUESTS "/%s", retired->name),
-                     *mark = rf_format("%s/" RF_RETIRED_FILE, state), *asked = rf_format("%u", virDomainGetID(domain));
-    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(mark, asked, strlen(asked), 0600, err);
+    rf_autofree char *asked = rf_format("%u", virDomainGetID(domain));
+    return rf_record_write(rf_record(retired->node->root, RF_REC_RETIRED, retired->name), asked, err);
 }
 
 static int shut_down(const struct rf_node_retired *retired, virDomainPtr domain, rf_error **err)

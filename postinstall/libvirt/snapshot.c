@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/storage/image.h"
@@ -424,16 +425,15 @@ static char *newest_before(const struct rf_node_guest *guest, const char *what)
     return NULL;
 }
 
-static char *note_path(const struct rf_node_guest *guest, const char *what)
+struct rf_record rf_change_record(const struct rf_node_guest *guest, const char *what)
 {
-    rf_autofree char *file = rf_format("before-%s", what);
-    return rf_guest_state_path(guest, file);
+    return (struct rf_record){guest->node->root, RF_REC_CHANGE, guest->asked->name, .part = what};
 }
 
 int rf_snapshot_once(struct rf_step_env *env, const struct rf_node_guest *guest, const char *what, const char *change,
                      rf_error **err)
 {
-    rf_autofree char *note = note_path(guest, what), *noted = rf_read_line(note), *before = newest_before(guest, what);
+    rf_autofree char *noted = rf_record_line(rf_change_record(guest, what)), *before = newest_before(guest, what);
     rf_autofree char *wanted = before ? rf_format("%s %s", change, before) : NULL;
     if (wanted && noted && strcmp(wanted, noted) == 0)
         return 0;
@@ -443,11 +443,10 @@ int rf_snapshot_once(struct rf_step_env *env, const struct rf_node_guest *guest,
     if (!taken)
         return 0;
     rf_autofree char *text = rf_format("%s %s\n", change, taken);
-    return rf_write_file(note, text, strlen(text), 0600, err);
+    return rf_record_write(rf_change_record(guest, what), text, err);
 }
 
 int rf_snapshot_spent(const struct rf_node_guest *guest, const char *what, rf_error **err)
 {
-    rf_autofree char *note = note_path(guest, what);
-    return rf_remove_file(note, err);
+    return rf_record_remove(rf_change_record(guest, what), err);
 }

@@ -69,3 +69,6 @@ int rf_snapshot_before(struct rf_step_env *env, const struct rf_node_guest *gues
 int rf_snapshot_once(struct rf_step_env *env, const struct rf_node_guest *guest, const char *what, const char *change,
                      rf_error **err);
 int rf_snapshot_spent(const struct rf_node_guest *guest, const char *what, rf_error **err);
+
+/* The record in which rf_snapshot_once notes "CHANGE SNAPSHOT". */
+struct rf_record rf_change_record(const struct rf_node_guest *guest, const char *what);

@@ -7,6 +7,7 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
 
 #include <stdio.h>
@@ -22,14 +23,15 @@ static bool is_impossible(const char *name)
     return !*name || strpbrk(name, "./");
 }
 
-static char *lock_path(const rf_node_model *model, const char *name, enum rf_operation operation, const char *suffix)
+static struct rf_record lock_of(const rf_node_model *model, const char *name, enum rf_record_kind kind,
+                                enum rf_operation operation)
 {
-    return rf_node_path(model, RF_CLAIMS_DIR "/%s.%s.%s", name, rf_operations[operation].name, suffix);
+    return (struct rf_record){model->root, kind, name, .part = rf_operations[operation].name};
 }
 
 char *rf_claim_holder(const rf_node_model *model, const char *name, enum rf_operation operation)
 {
-    rf_autofree char *path = lock_path(model, name, operation, "lock");
+    rf_autofree char *path = rf_record_path(lock_of(model, name, RF_LOCK_CLAIM, operation));
     return rf_lock_holder(path);
 }
 
@@ -38,7 +40,7 @@ char *rf_claim_waiter(const rf_node_model *model, const char *name, enum rf_oper
 {
     char *waiter = NULL;
     for (enum rf_operation second = 0; !waiter && second < RF_OPERATIONS; second++) {
-        rf_autofree char *path = lock_path(model, name, second, "wanted");
+        rf_autofree char *path = rf_record_path(lock_of(model, name, RF_LOCK_WANTED, second));
         if (rf_verdict_in(rf_operations[operation].running, second) == verdict)
             waiter = rf_lock_holder(path);
     }
@@ -121,12 +123,13 @@ static void add_pools(struct rf_obstacle *obstacle, const rf_node_model *model, 
                       enum rf_operation second)
 {
     rf_autoerror rf_error *why = NULL;
-    rf_autofree char *journal = rf_location_journal(model->root, name);
-    rf_autofree char *mover = rf_exists(journal) ? rf_claim_holder(model, name, RF_OP_MOVE) : NULL;
+    rf_autofree char *mover = rf_record_exists(rf_record(model->root, RF_REC_POOL_MOVE, name))
+                                  ? rf_claim_holder(model, name, RF_OP_MOVE)
+                                  : NULL;
     if (second != RF_OP_SHUTDOWN && rf_location_require(model->root, name, &why) < 0)
         keep_stricter(obstacle, (struct rf_obstacle){RF_VERDICT_REFUSE, RF_OP_MOVE, rf_error_text(why)});
     else if (second != RF_OP_SHUTDOWN && second != RF_OP_MOVE && second != RF_OP_ABANDON && !mover &&
-             rf_exists(journal))
+             rf_record_exists(rf_record(model->root, RF_REC_POOL_MOVE, name)))
         keep_stricter(
             obstacle,
             (struct rf_obstacle){
@@ -166,13 +169,14 @@ static char *command_of(enum rf_operation operation)
 static int take_if_free(const rf_node_model *model, const char *name, enum rf_operation operation,
                         struct rf_obstacle *ret_obstacle, struct rf_lock *ret_claim, rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(model, RF_CLAIMS_DIR), *gate = rf_format("%s/%s.lock", directory, name);
-    rf_autofree char *path = lock_path(model, name, operation, "lock"), *command = command_of(operation);
+    rf_autofree char *command = command_of(operation);
     rf_autolock struct rf_lock held = {0};
-    if (rf_make_dirs(directory, 0700, err) < 0 || rf_lock_take(gate, command, NULL, NULL, &held, NULL, err) < 0)
+    if (rf_record_lock(rf_record(model->root, RF_LOCK_CLAIMS, name), command, &held, err) < 0)
         return -1;
     *ret_obstacle = rf_claim_obstacle(model, name, operation);
-    return ret_obstacle->reason ? 0 : rf_lock_take(path, command, NULL, NULL, ret_claim, NULL, err);
+    return ret_obstacle->reason
+               ? 0
+               : rf_record_lock(lock_of(model, name, RF_LOCK_CLAIM, operation), command, ret_claim, err);
 }
 
 int rf_guest_claim_try(const rf_node_model *model, const char *name, enum rf_operation operation,
@@ -208,7 +212,8 @@ static void announce_wait(const rf_node_model *model, const char *name, enum rf_
 int rf_claim_await(const rf_node_model *model, const char *name, enum rf_operation operation, unsigned seconds,
                    struct rf_step_env *env, rf_error **err)
 {
-    rf_autofree char *path = lock_path(model, name, operation, "wanted"), *command = command_of(operation);
+    rf_autofree char *path = rf_record_path(lock_of(model, name, RF_LOCK_WANTED, operation)),
+                     *command = command_of(operation);
     rf_autolock struct rf_lock wanted = {0};
     enum rf_operation announced = RF_OPERATIONS;
     for (const double deadline = rf_now() + seconds;; usleep(POLL_MICROSECONDS)) {

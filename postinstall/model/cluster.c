@@ -6,6 +6,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
@@ -39,8 +40,7 @@ json_t *rf_cluster_bundle_public(const json_t *bundle)
 
 static void add_recovery(json_t *facts, const char *root)
 {
-    rf_autofree char *path = rf_format("%s" RF_CLUSTER_RECOVERY, root);
-    rf_autojson json_t *recovery = rf_json_load(path, RF_CLUSTER_BUNDLE_MAX, NULL);
+    rf_autojson json_t *recovery = rf_record_load(rf_record(root, RF_REC_RECOVERY, NULL));
     const json_t *bundle = json_object_get(recovery, "bundle");
     if (!bundle)
         return;

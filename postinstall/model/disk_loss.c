@@ -9,65 +9,38 @@
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/storage/image.h"
 
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { COUNT_MAX = 16, DELETION_MAX = 4096 };
-
-#define DELETION ".ran-on-deleted-file" /* hidden, so that the backup that rescues the data does not bring it back */
-#define COUNT "disk-count"
-
-static char *record_path(const rf_node_model *model, const char *name, const char *file)
-{
-    return rf_node_path(model, RF_STATE_GUESTS "/%s/%s", name, file);
-}
-
-static bool is_noted(const rf_node_model *model, const char *name, const char *file)
-{
-    rf_autofree char *path = record_path(model, name, file);
-    return rf_exists(path);
-}
-
-static void note(const rf_node_model *model, const char *name, const char *file)
-{
-    rf_autofree char *path = record_path(model, name, file);
-    if (!rf_exists(path))
-        rf_write_file(path, "", 0, 0600, NULL);
-}
-
-static int forget(const rf_node_model *model, const char *name, const char *file, rf_error **err)
-{
-    rf_autofree char *path = record_path(model, name, file);
-    return rf_remove_file(path, err);
-}
-
 void rf_disk_loss_note(const rf_node_model *model, const char *name)
 {
-    note(model, name, RF_DISK_LOSS_FILE);
+    if (!rf_disk_loss_noted(model, name))
+        rf_record_write(rf_record(model->root, RF_REC_DISK_LOSS, name), "", NULL);
 }
 
 bool rf_disk_loss_noted(const rf_node_model *model, const char *name)
 {
-    return is_noted(model, name, RF_DISK_LOSS_FILE);
+    return rf_record_exists(rf_record(model->root, RF_REC_DISK_LOSS, name));
 }
 
 int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error **err)
 {
-    return forget(model, name, RF_DISK_LOSS_FILE, err);
+    return rf_record_remove(rf_record(model->root, RF_REC_DISK_LOSS, name), err);
 }
 
 /* The record has one line for each disk: the identity of the file that the guest ran on, or nothing. */
 void rf_disk_deletion_note(const rf_node_model *model, const char *name, const struct rf_image_identity *files)
 {
-    rf_autofree char *path = record_path(model, name, DELETION), *text = NULL, *known = NULL;
+    rf_autofree char *text = NULL, *known = rf_record_text(rf_record(model->root, RF_REC_DISK_DELETION, name));
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
         rf_append(&text, "%s\n", files[i].text);
-    note(model, name, RF_DISK_LOSS_FILE);
-    if (rf_read_file(path, DELETION_MAX, &known, NULL, NULL) < 0 || strcmp(known, text) != 0)
-        rf_write_file(path, text, strlen(text), 0600, NULL);
+    rf_disk_loss_note(model, name);
+    if (!rf_same(known, text))
+        rf_record_write(rf_record(model->root, RF_REC_DISK_DELETION, name), text, NULL);
 }
 
 static bool files_are_back(const rf_node_model *model, const char *name, char *lines)
@@ -85,10 +58,10 @@ static bool files_are_back(const rf_node_model *model, const char *name, char *l
 
 bool rf_disk_deletion_noted(const rf_node_model *model, const char *name)
 {
-    rf_autofree char *path = record_path(model, name, DELETION), *text = NULL;
-    if (rf_read_file(path, DELETION_MAX, &text, NULL, NULL) == 0 && files_are_back(model, name, text))
-        forget(model, name, DELETION, NULL);
-    return is_noted(model, name, DELETION);
+    rf_autofree char *text = rf_record_text(rf_record(model->root, RF_REC_DISK_DELETION, name));
+    if (text && files_are_back(model, name, text))
+        rf_record_remove(rf_record(model->root, RF_REC_DISK_DELETION, name), NULL);
+    return rf_record_exists(rf_record(model->root, RF_REC_DISK_DELETION, name));
 }
 
 int rf_disk_deletion_refuse(const rf_node_model *model, const char *name, rf_error **err)
@@ -103,22 +76,21 @@ int rf_disk_deletion_refuse(const rf_node_model *model, const char *name, rf_err
 
 int rf_disk_deletion_forget(const rf_node_model *model, const char *name, rf_error **err)
 {
-    return forget(model, name, DELETION, err);
+    return rf_record_remove(rf_record(model->root, RF_REC_DISK_DELETION, name), err);
 }
 
 size_t rf_disk_count_recorded(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = record_path(guest->node, guest->asked->name, COUNT), *text = NULL;
-    return rf_read_file(path, COUNT_MAX, &text, NULL, NULL) < 0 ? 1 : strtoul(text, NULL, 10);
+    rf_autofree char *text = rf_record_text(rf_guest_record(guest, RF_REC_DISK_COUNT));
+    return text ? strtoul(text, NULL, 10) : 1;
 }
 
 int rf_disk_count_record(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = record_path(guest->node, guest->asked->name, COUNT),
-                     *text = rf_format("%zu\n", rf_guest_disk_count(guest));
+    rf_autofree char *text = rf_format("%zu\n", rf_guest_disk_count(guest));
     if (rf_disk_count_recorded(guest) == rf_guest_disk_count(guest))
         return 0;
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_record_write(rf_guest_record(guest, RF_REC_DISK_COUNT), text, err);
 }
 
 static bool is_qcow2(const char *path)

@@ -8,8 +8,6 @@
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/node.h"
 
-#define RF_DISK_LOSS_FILE "was-damaged" /* in the guest's state */
-
 /* Writes the record if possible. */
 void rf_disk_loss_note(const rf_node_model *model, const char *name);
 bool rf_disk_loss_noted(const rf_node_model *model, const char *name);

@@ -5,14 +5,15 @@
 #include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/record.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 
-static char *read_address(const char *path)
+static char *read_address(const char *root, const char *name)
 {
     struct in_addr parsed;
-    char *text = rf_read_line(path);
+    char *text = rf_record_line(rf_record(root, RF_REC_ADDRESS, name));
     if (text && inet_pton(AF_INET, text, &parsed) == 1)
         return text;
     free(text);
@@ -21,13 +22,13 @@ static char *read_address(const char *path)
 
 json_t *rf_guest_addresses(const char *root)
 {
+    rf_autojson json_t *names = rf_record_keys(root, RF_REC_ADDRESS);
     json_t *known = json_object();
-    rf_autofree char *directory = rf_format("%s%s", root, RF_STATE_GUESTS);
-    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
-        rf_autofree char *path = rf_format("%s/%s/" RF_ADDRESS_FILE, directory, entry.name);
-        rf_autofree char *address = read_address(path);
-        if (address && entry.name[0] != '.')
-            json_object_set_new(known, entry.name, json_string(address));
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        rf_autofree char *address = read_address(root, name);
+        if (address)
+            json_object_set_new(known, name, json_string(address));
     }
     return known;
 }
@@ -124,15 +125,12 @@ void rf_guest_addresses_give(rf_node_model *model, const json_t *known, rf_probl
 
 int rf_guest_address_keep(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_ADDRESS_FILE), *state = rf_guest_state_path(guest, "");
     rf_autofree char *line = rf_format("%s\n", guest->address);
-    if (rf_make_dirs(state, 0700, err) < 0)
-        return -1;
-    return rf_write_file(path, line, strlen(line), 0600, err);
+    return rf_record_write(rf_guest_record(guest, RF_REC_ADDRESS), line, err);
 }
 
 bool rf_guest_address_kept(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_ADDRESS_FILE), *kept = read_address(path);
+    rf_autofree char *kept = read_address(guest->node->root, guest->asked->name);
     return kept && strcmp(kept, guest->address) == 0;
 }

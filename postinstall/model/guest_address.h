@@ -8,8 +8,6 @@
 
 #include "postinstall/model/node.h"
 
-#define RF_ADDRESS_FILE "address" /* in the guest's state */
-
 /* Those that are kept below `root`: object NAME → "10.20.0.11", of guests that left the profile, too. The caller owns it; never NULL. */
 json_t *rf_guest_addresses(const char *root);
 

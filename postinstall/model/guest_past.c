@@ -6,29 +6,22 @@
 #include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
-enum { MARK_MAX = 4096 };
-
-static json_t *past_of(const char *directory, const char *name)
-{
-    rf_autofree char *mark = rf_format("%s/%s/settled.json", directory, name);
-    rf_autofree char *file = rf_format("%s/%s/" RF_ZONE_FILE, directory, name), *zone = rf_read_line(file);
-    rf_autojson json_t *settled = rf_exists(mark) ? rf_json_load(mark, MARK_MAX, NULL) : NULL;
-    return settled ? json_pack("{s:s*,s:s*}", "recipe", rf_json_string(settled, "recipe"), "zone",
-                               zone && *zone ? zone : NULL)
-                   : NULL;
-}
-
 json_t *rf_guest_pasts(const char *root)
 {
+    rf_autojson json_t *names = rf_record_keys(root, RF_REC_SETTLED);
     json_t *pasts = json_object();
-    rf_autofree char *directory = rf_format("%s%s", root, RF_STATE_GUESTS);
-    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
-        json_t *past = entry.name[0] == '.' ? NULL : past_of(directory, entry.name);
-        if (past)
-            json_object_set_new(pasts, entry.name, past);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        rf_autofree char *zone = rf_record_line(rf_record(root, RF_REC_ZONE, name));
+        rf_autojson json_t *settled = rf_record_load(rf_record(root, RF_REC_SETTLED, name));
+        if (settled)
+            json_object_set_new(pasts, name,
+                                json_pack("{s:s*,s:s*}", "recipe", rf_json_string(settled, "recipe"), "zone",
+                                          zone && *zone ? zone : NULL));
     }
     return pasts;
 }
@@ -70,22 +63,14 @@ void rf_guest_pasts_check(const rf_node_model *model, const json_t *known, rf_pr
     }
 }
 
-static char *zone_path(const struct rf_node_guest *guest)
-{
-    return rf_guest_state_path(guest, RF_ZONE_FILE);
-}
-
 int rf_guest_zone_keep(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = zone_path(guest), *state = rf_guest_state_path(guest, "");
     rf_autofree char *line = guest->zone ? rf_format("%s\n", guest->zone) : NULL;
-    if (!line)
-        return 0;
-    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, line, strlen(line), 0600, err);
+    return !line ? 0 : rf_record_write(rf_guest_record(guest, RF_REC_ZONE), line, err);
 }
 
 bool rf_guest_zone_kept(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = zone_path(guest), *kept = rf_read_line(path);
+    rf_autofree char *kept = rf_record_line(rf_guest_record(guest, RF_REC_ZONE));
     return !guest->zone || (kept && strcmp(kept, guest->zone) == 0);
 }

@@ -8,8 +8,6 @@
 
 #include "postinstall/model/node.h"
 
-#define RF_ZONE_FILE "zone" /* in the guest's state */
-
 /* Of the guests below `root` that have settled: object NAME → {"recipe", "zone"}, what is not known left out. The caller owns it; never NULL. */
 json_t *rf_guest_pasts(const char *root);
 

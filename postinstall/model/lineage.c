@@ -4,11 +4,10 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 #include <uuid/uuid.h>
-
-enum { RECORD_MAX = 4096 };
 
 static bool set_id(struct rf_lineage *lineage, const char *id)
 {
@@ -45,7 +44,7 @@ bool rf_fork_later(struct rf_fork one, struct rf_fork other)
 
 static bool load(const char *path, const char *name, struct rf_lineage *lineage)
 {
-    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
+    rf_autojson json_t *record = rf_record_load_from(RF_REC_LINEAGE, path, NULL);
     const char *guest = rf_json_string(record, "guest");
     if (!guest || strcmp(guest, name) != 0 || !set_id(lineage, rf_json_string(record, "id")))
         return false;
@@ -57,10 +56,9 @@ static bool load(const char *path, const char *name, struct rf_lineage *lineage)
     return true;
 }
 
-int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const char *path, rf_error **err)
+static json_t *describe(const struct rf_lineage *lineage, const char *name)
 {
-    rf_autojson json_t *record =
-        json_pack("{s:s,s:s,s:b}", "guest", name, "id", lineage->id, "inherits", lineage->inherits);
+    json_t *record = json_pack("{s:s,s:s,s:b}", "guest", name, "id", lineage->id, "inherits", lineage->inherits);
     if (lineage->fork.epoch)
         json_object_update_new(record, rf_fork_json(lineage->fork));
     if (lineage->exported)
@@ -69,14 +67,26 @@ int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const ch
         json_object_set_new(record, "earlier", json_array());
     for (size_t i = 0; i < RF_TERMS_KEPT && lineage->earlier[i]; i++)
         json_array_append_new(json_object_get(record, "earlier"), json_integer(lineage->earlier[i]));
+    return record;
+}
+
+int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const char *path, rf_error **err)
+{
+    rf_autojson json_t *record = describe(lineage, name);
     return rf_json_save(path, record, err);
+}
+
+static int store(const struct rf_node_guest *guest, const struct rf_lineage *lineage, rf_error **err)
+{
+    rf_autojson json_t *record = describe(lineage, guest->asked->name);
+    return rf_record_save(rf_guest_record(guest, RF_REC_LINEAGE), record, err);
 }
 
 /* A guest from before lineages takes its generation ID, which a cluster has shared already. A failover before the new
  * record has reached the other node then yields the same lineage there. */
 struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE), *born = rf_guest_born(guest);
+    rf_autofree char *path = rf_record_path(rf_guest_record(guest, RF_REC_LINEAGE)), *born = rf_guest_born(guest);
     struct rf_lineage lineage = {.inherits = rf_guest_settled(guest)};
     if (!load(path, guest->asked->name, &lineage) && lineage.inherits)
         set_id(&lineage, born);
@@ -91,13 +101,13 @@ struct rf_lineage rf_lineage_by_name(const rf_node_model *model, const char *nam
 
 int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    rf_autofree char *path = rf_record_path(rf_guest_record(guest, RF_REC_LINEAGE));
     if (load(path, guest->asked->name, ret_lineage))
         return 0;
     *ret_lineage = rf_lineage_of(guest);
     if (!*ret_lineage->id)
         rf_uuid_random(ret_lineage->id);
-    return rf_lineage_save(ret_lineage, guest->asked->name, path, err);
+    return store(guest, ret_lineage, err);
 }
 
 struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const char *source)
@@ -112,7 +122,6 @@ struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const 
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, const struct rf_lineage *former,
                      rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
     struct rf_lineage lineage = rf_lineage_of_export(guest, source);
     if (!*lineage.id)
         rf_uuid_random(lineage.id);
@@ -121,21 +130,19 @@ int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, cons
         (guest->node->cluster || rf_fork_later(former->fork, lineage.fork)))
         lineage = *former;
     lineage.exported = 0;
-    return rf_lineage_save(&lineage, guest->asked->name, path, err);
+    return store(guest, &lineage, err);
 }
 
 int rf_lineage_continue(const struct rf_node_guest *guest, const struct rf_lineage *former, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
     const struct rf_lineage now = rf_lineage_of(guest);
     if (strcmp(now.id, former->id) != 0 || !rf_fork_later(former->fork, now.fork))
         return 0;
-    return rf_lineage_save(former, guest->asked->name, path, err);
+    return store(guest, former, err);
 }
 
 int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
     struct rf_lineage lineage = rf_lineage_of(guest);
     if (!rf_fork_later(fork, lineage.fork))
         return 0;
@@ -146,7 +153,7 @@ int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, r
         lineage.earlier[0] = lineage.fork.term;
     }
     lineage.fork = fork;
-    return rf_lineage_save(&lineage, guest->asked->name, path, err);
+    return store(guest, &lineage, err);
 }
 
 int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, time_t exported, rf_error **err)

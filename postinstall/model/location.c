@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/storage/image.h"
 
@@ -15,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { FORMAT = 1, RECORD_MAX = 1 << 16 };
+enum { FORMAT = 1 };
 
 /* No pool has this name, so the disks of a guest with a damaged record are unavailable instead of missing. */
 #define UNREADABLE "_unknown"
@@ -37,29 +38,12 @@ char *rf_path_in_directory_of(const char *path, const char *other)
     return rf_format("%.*s%s", (int)(strrchr(other, '/') - other), other, strrchr(path, '/'));
 }
 
-static void add_matches(json_t *paths, const char *pattern)
-{
-    for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);)
-        json_array_append_new(paths, json_string(found.path));
-}
-
-static char *record_path(const char *root, const char *name)
-{
-    return rf_format("%s" RF_STATE_LOCATIONS "/%s.json", root, name);
-}
-
-char *rf_location_journal(const char *root, const char *name)
-{
-    return rf_format("%s" RF_STATE_LOCATIONS "/%s.move", root, name);
-}
-
 /* {DISK NUMBER: POOL}; NULL if the record is damaged. */
 static json_t *load(const char *root, const char *name)
 {
-    rf_autofree char *path = record_path(root, name);
-    if (strchr(name, '/') || !rf_exists(path))
+    rf_autojson json_t *record = NULL;
+    if (strchr(name, '/') || !rf_record_read(rf_record(root, RF_REC_LOCATIONS, name), &record, NULL))
         return json_object();
-    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
     json_t *pools = json_object_get(record, "pools"), *pool;
     const char *number;
     json_object_foreach(pools, number, pool)
@@ -67,12 +51,12 @@ static json_t *load(const char *root, const char *name)
         if (!json_is_string(pool))
             return NULL;
     }
-    return rf_json_integer(record, "format", 0) == FORMAT && json_is_object(pools) ? json_incref(pools) : NULL;
+    return json_is_object(pools) ? json_incref(pools) : NULL;
 }
 
 static int refuse_damaged(const char *root, const char *name, rf_error **err)
 {
-    rf_autofree char *path = record_path(root, name);
+    rf_autofree char *path = rf_record_path(rf_record(root, RF_REC_LOCATIONS, name));
     return rf_fail(err, RF_FAILED,
                    "cannot read %s, which says where the disks of %s are; see " RF_DOCS
                    "/reference/operations.md#pools",
@@ -81,13 +65,13 @@ static int refuse_damaged(const char *root, const char *name, rf_error **err)
 
 static int store(const char *root, const char *name, const json_t *pools, rf_error **err)
 {
-    rf_autofree char *path = record_path(root, name), *directory = rf_format("%s" RF_STATE_LOCATIONS, root);
+    rf_autofree char *directory = rf_format("%s" RF_STATE_LOCATIONS, root);
     rf_autojson json_t *record = json_pack("{s:i,s:O}", "format", FORMAT, "pools", pools);
     if (json_object_size(pools))
-        return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, record, err);
-    if (!rf_exists(path))
+        return rf_record_save(rf_record(root, RF_REC_LOCATIONS, name), record, err);
+    if (!rf_record_exists(rf_record(root, RF_REC_LOCATIONS, name)))
         return 0;
-    return rf_remove_file(path, err) < 0 ? -1 : rf_directory_flush(directory, err);
+    return rf_record_remove(rf_record(root, RF_REC_LOCATIONS, name), err) < 0 ? -1 : rf_directory_flush(directory, err);
 }
 
 char *rf_location_of(const char *root, const char *name, size_t index)
@@ -115,11 +99,6 @@ char *rf_location_shared(const char *root, const char *name)
             return rf_strdup(json_string_value(pool));
     }
     return NULL;
-}
-
-char *rf_location_binding(const char *root, const char *name)
-{
-    return rf_format("%s" RF_STATE_LOCATIONS "/%s.shared", root, name);
 }
 
 int rf_location_require(const char *root, const char *name, rf_error **err)
@@ -179,10 +158,9 @@ int rf_location_drop(const char *root, const char *name, const char *pool, rf_er
 
 int rf_location_forget(const char *root, const char *name, const char *pool, rf_error **err)
 {
-    rf_autofree char *binding = rf_location_binding(root, name);
     if (rf_location_drop(root, name, pool, err) < 0)
         return -1;
-    return rf_exists(binding) ? rf_remove_file(binding, err) : 0;
+    return rf_record_remove(rf_record(root, RF_REC_BINDING, name), err);
 }
 
 /* A guest that was moved into or out of a shared pool keeps its disks together. */
@@ -241,30 +219,18 @@ int rf_location_assign_all(const struct rf_node_guest *guest, rf_error **err)
     return 0;
 }
 
-/* The names of the records in a directory. */
-static json_t *record_names(const char *root, const char *directory)
-{
-    rf_autofree char *pattern = rf_format("%s%s/*.json", root, directory);
-    rf_autojson json_t *paths = json_array();
-    json_t *names = json_array();
-    add_matches(paths, pattern);
-    for (size_t i = 0; i < json_array_size(paths); i++) {
-        const char *file = strrchr(json_string_value(json_array_get(paths, i)), '/') + 1;
-        json_array_append_new(names, json_stringn(file, strcspn(file, ".")));
-    }
-    return names;
-}
-
 json_t *rf_pool_files(const char *root, const char *pattern)
 {
-    rf_autojson json_t *pools = record_names(root, RF_STATE_POOLS);
+    rf_autojson json_t *pools = rf_record_keys(root, RF_REC_POOL);
     json_t *paths = json_array();
     json_array_insert_new(pools, 0, json_string(RF_MAIN_POOL));
     for (size_t i = 0; i < json_array_size(pools); i++) {
         const char *pool = json_string_value(json_array_get(pools, i));
         rf_autofree char *directory = rf_pool_directory(root, pool), *inside = rf_format("%s/%s", directory, pattern);
-        if (rf_pool_available(root, pool))
-            add_matches(paths, inside);
+        if (!rf_pool_available(root, pool))
+            continue;
+        for (rf_autolisting found = rf_list_matches(inside); rf_listing_next(&found);)
+            json_array_append_new(paths, json_string(found.path));
     }
     return paths;
 }
@@ -282,20 +248,17 @@ static json_t *guests_in(json_t *facts, const char *root, const char *pool)
 /* The target of a move has none of the guest's disks yet. */
 static void add_arrivals(json_t *facts, const char *root)
 {
-    rf_autofree char *pattern = rf_location_journal(root, "*");
-    rf_autojson json_t *paths = json_array();
-    add_matches(paths, pattern);
-    for (size_t i = 0; i < json_array_size(paths); i++) {
-        const char *path = json_string_value(json_array_get(paths, i)), *file = strrchr(path, '/') + 1;
-        rf_autojson json_t *journal = rf_json_load(path, RECORD_MAX, NULL);
-        json_object_set_new(json_object_get(facts, rf_json_field(journal, "to")), "arriving",
-                            json_stringn(file, strcspn(file, ".")));
+    rf_autojson json_t *guests = rf_record_keys(root, RF_REC_POOL_MOVE);
+    for (size_t i = 0; i < json_array_size(guests); i++) {
+        json_t *name = json_array_get(guests, i);
+        rf_autofree char *pool = rf_record_string(rf_record(root, RF_REC_POOL_MOVE, json_string_value(name)), "to");
+        json_object_set(json_object_get(facts, pool ?: ""), "arriving", name);
     }
 }
 
 json_t *rf_pool_facts(const char *root)
 {
-    rf_autojson json_t *created = record_names(root, RF_STATE_POOLS), *guests = record_names(root, RF_STATE_LOCATIONS);
+    rf_autojson json_t *created = rf_record_keys(root, RF_REC_POOL), *guests = rf_record_keys(root, RF_REC_LOCATIONS);
     json_t *facts = json_object(), *pool, *name;
     const char *number;
     size_t index;

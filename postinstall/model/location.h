@@ -28,10 +28,6 @@ bool rf_location_pooled(const char *root, const char *name);
 /* A shared pool in which the guest has a disk, or NULL. */
 char *rf_location_shared(const char *root, const char *name);
 
-/* The file that names the pool whose owner record binds this node (postinstall/sharing/owner.h). It goes with
- * rf_location_forget. */
-char *rf_location_binding(const char *root, const char *name);
-
 /* Fails unless every pool of the guest is available. Until then, nobody may conclude that a disk is missing. */
 int rf_location_require(const char *root, const char *name, rf_error **err);
 
@@ -50,9 +46,6 @@ int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool kee
 
 /* The same for all disks of a guest that is restored or imported. */
 int rf_location_assign_all(const struct rf_node_guest *guest, rf_error **err);
-
-/* The journal of the guest's move between pools; see postinstall/operations/pool_move.h. */
-char *rf_location_journal(const char *root, const char *name);
 
 /* `path`'s file name in the directory of `other`. Pure. */
 char *rf_path_in_directory_of(const char *path, const char *other);

@@ -5,11 +5,10 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/record.h"
 
 #include <fnmatch.h>
 #include <string.h>
-
-enum { LOGIN_MAX = 65536 };
 
 bool rf_is_login_file(const char *file)
 {
@@ -20,7 +19,7 @@ bool rf_is_login_file(const char *file)
 char *rf_login_password(const rf_node_model *model, const char *file, const json_t *account)
 {
     rf_autofree char *path = rf_node_path(model, RF_STATE_DIR "/%s", file);
-    rf_autojson json_t *stored = account ? rf_json_load(path, LOGIN_MAX, NULL) : NULL;
+    rf_autojson json_t *stored = account ? rf_record_load_from(RF_REC_LOGIN, path, NULL) : NULL;
     rf_autosecret char *password = rf_strdup(rf_json_string(stored, "password"));
     json_object_del(stored, "password");
     return json_equal(stored, account) ? RF_STEAL(password) : NULL;
@@ -30,7 +29,5 @@ int rf_login_store(const char *root, const char *file, const json_t *login, rf_e
 {
     if (!rf_is_login_file(file) || !rf_json_string(login, "password"))
         return rf_fail(err, RF_USAGE, "invalid login");
-    rf_autofree char *directory = rf_format("%s" RF_STATE_DIR "/ca", root), *path = rf_format(RF_STATE_DIR "/%s", file);
-    rf_autosecret char *text = rf_json_text(login);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_config_file_set(root, path, text, 0600, err);
+    return rf_record_save(rf_record(root, RF_REC_LOGIN, strchr(file, '/') + 1), login, err);
 }

@@ -5,31 +5,25 @@
 #include "base/core/memory.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/record.h"
 #include "postinstall/storage/image.h"
 
 #include <string.h>
 
-enum { JOURNAL_MAX = 16 << 20 };
-
 int rf_move_journal_load(const char *root, const char *name, json_t **ret_journal, rf_error **err)
 {
-    rf_autofree char *path = rf_location_journal(root, name);
-    if (!rf_exists(path))
-        return 0;
-    rf_autojson json_t *journal = rf_json_load(path, JOURNAL_MAX, err);
-    if (!journal)
-        return -1;
-    if (rf_json_integer(journal, "format", 0) != RF_MOVE_JOURNAL_FORMAT || !rf_json_string(journal, "from") ||
-        !rf_json_string(journal, "to"))
-        return rf_fail(err, RF_FAILED, "%s has an unknown format", path);
+    rf_autojson json_t *journal = NULL;
+    const int found = rf_record_read(rf_record(root, RF_REC_POOL_MOVE, name), &journal, err);
+    if (found > 0 && (!rf_json_string(journal, "from") || !rf_json_string(journal, "to")))
+        return rf_fail(err, RF_FAILED, "the journal of the move of %s names no pools", name);
     *ret_journal = RF_STEAL(journal);
-    return 1;
+    return found;
 }
 
 int rf_move_journal_remove(const char *root, const char *name, rf_error **err)
 {
-    rf_autofree char *path = rf_location_journal(root, name), *directory = rf_path_in_directory_of("/", path);
-    return rf_remove_file(path, err) < 0 ? -1 : rf_directory_flush(directory, err);
+    rf_autofree char *directory = rf_record_directory(rf_record(root, RF_REC_POOL_MOVE, name));
+    return rf_record_remove(rf_record(root, RF_REC_POOL_MOVE, name), err) < 0 ? -1 : rf_directory_flush(directory, err);
 }
 
 /* In a shared pool, the name may be the new host's disk by now. */

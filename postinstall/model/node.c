@@ -8,6 +8,7 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/record.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -59,11 +60,6 @@ bool rf_node_published(const rf_node_model *model)
 bool rf_node_vpn(const rf_node_model *model)
 {
     return model->profile->access.vpn.peers_count > 0;
-}
-
-char *rf_guest_state_path(const struct rf_node_guest *guest, const char *file)
-{
-    return rf_node_path(guest->node, "%s/%s/%s", RF_STATE_GUESTS, guest->asked->name, file);
 }
 
 char *rf_guest_disk_path(const struct rf_node_guest *guest)
@@ -184,12 +180,17 @@ char *rf_guest_console_path(const struct rf_node_guest *guest)
 
 char *rf_guest_born(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, "born");
-    return rf_read_line(path);
+    return rf_record_line(rf_guest_record(guest, RF_REC_BORN));
+}
+
+int rf_guest_renew_born(const struct rf_node_guest *guest, rf_error **err)
+{
+    char born[RF_UUID_TEXT];
+    rf_uuid_random(born);
+    return rf_record_write(rf_guest_record(guest, RF_REC_BORN), born, err);
 }
 
 bool rf_guest_settled(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, "settled.json");
-    return rf_exists(path);
+    return rf_record_exists(rf_guest_record(guest, RF_REC_SETTLED));
 }

@@ -9,6 +9,7 @@
 #include "base/core/ident.h"
 #include "postinstall/catalog/recipe.h"
 #include "postinstall/model/cluster.h"
+#include "postinstall/model/record.h"
 #include "profiles/schema/profile.h"
 
 #define RF_NETWORK_NAME "guests"
@@ -137,8 +138,7 @@ bool rf_node_published(const rf_node_model *model);
 bool rf_node_vpn(const rf_node_model *model);
 
 /* Places of one guest; the caller frees them. */
-char *rf_guest_state_path(const struct rf_node_guest *guest, const char *file); /* below RF_STATE_GUESTS/<name>/ */
-char *rf_guest_disk_path(const struct rf_node_guest *guest);                    /* its image file, or its DRBD device */
+char *rf_guest_disk_path(const struct rf_node_guest *guest); /* its image file, or its DRBD device */
 char *rf_guest_seed_path(const struct rf_node_guest *guest);
 char *rf_guest_artefacts_path(const struct rf_node_guest *guest); /* the drive with what its image lacks */
 
@@ -176,6 +176,7 @@ char *rf_guest_fetched_path(const struct rf_node_guest *guest);
 
 /* What tells this guest's disk from one that it had before (random, made with the disk); the caller frees it. NULL: none yet. */
 char *rf_guest_born(const struct rf_node_guest *guest);
+int rf_guest_renew_born(const struct rf_node_guest *guest, rf_error **err);
 
 /* Has this guest come up healthy once and was it handed over? Then its secrets and its seed are gone for good. */
 bool rf_guest_settled(const struct rf_node_guest *guest);

@@ -3,42 +3,27 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/replica.h"
 
 #include <string.h>
 #include <time.h>
 
-enum { FORMAT = 1, RECORD_MAX = 65536 };
-
-static char *record_path(const char *root, const char *name)
-{
-    return rf_format("%s" RF_OPERATIONS_DIR "/%s.json", root, name);
-}
-
-static char *mark_path(const char *root, const char *name)
-{
-    return rf_format("%s" RF_STATE_GUESTS "/%s/" RF_RESTORE_MARK, root, name);
-}
+enum { FORMAT = 1 };
 
 static json_t *load_mark(const char *root, const char *name)
 {
-    rf_autofree char *path = mark_path(root, name), *chosen = rf_read_line(path);
-    if (!rf_exists(path))
+    const struct rf_record mark = rf_record(root, RF_REC_OLD_RESTORE, name);
+    rf_autofree char *chosen = rf_record_line(mark);
+    if (!rf_record_exists(mark))
         return NULL;
     return rf_operation_new(RF_OP_RESTORE, json_pack("{s:b,s:s*}", "scheduled", true, "snapshot", chosen));
 }
 
-static char *shared_path(const char *root, const char *name)
+static json_t *load(const char *root, enum rf_record_kind kind, const char *name)
 {
-    return rf_format("%s" RF_STATE_GUESTS "/%s/" RF_OPERATION_SHARED, root, name);
-}
-
-static json_t *load_file(const char *path)
-{
-    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
-    if (rf_json_integer(record, "format", 0) == FORMAT)
-        return RF_STEAL(record);
-    return rf_exists(path) ? json_object() : NULL;
+    json_t *record = NULL;
+    return rf_record_read(rf_record(root, kind, name), &record, NULL) < 0 ? json_object() : record;
 }
 
 bool rf_operation_shared(const json_t *record)
@@ -56,8 +41,8 @@ const char *rf_operation_other_host(const rf_node_model *model, const char *name
 /* Another host may have ended or replaced a shared operation since this node wrote its own record. */
 json_t *rf_operation_load(const char *root, const char *name)
 {
-    rf_autofree char *path = record_path(root, name), *other = shared_path(root, name);
-    rf_autojson json_t *own = load_file(path), *shared = load_file(other), *common = json_copy(own);
+    rf_autojson json_t *own = load(root, RF_REC_OPERATION, name), *common = json_copy(own);
+    rf_autojson json_t *shared = load(root, RF_REC_SHARED_OPERATION, name);
     json_object_del(common, "next");
     if (own && (!rf_operation_shared(own) || json_equal(common, shared)))
         return RF_STEAL(own);
@@ -85,44 +70,46 @@ json_t *rf_operation_new(enum rf_operation operation, json_t *details)
 
 int rf_operation_store(const char *state, const char *name, const json_t *record, rf_error **err)
 {
-    rf_autofree char *directory = rf_format("%s%s", state, &RF_OPERATIONS_DIR[strlen(RF_STATE_DIR)]);
-    rf_autofree char *path = rf_format("%s/%s.json", directory, name);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, record, err);
+    return rf_record_save(rf_record_in_state(state, RF_REC_OPERATION, name), record, err);
 }
 
 /* Without the progress of a download, whose images are on this node only. */
-static int share(const char *path, const json_t *record, rf_error **err)
+static int share(const char *root, const char *name, const json_t *record, rf_error **err)
 {
-    rf_autojson json_t *before = load_file(path), *common = json_deep_copy(record);
+    rf_autojson json_t *before = load(root, RF_REC_SHARED_OPERATION, name), *common = json_deep_copy(record);
     json_object_del(common, "next");
-    return json_equal(before, common) ? 0 : rf_json_save(path, common, err);
+    return json_equal(before, common) ? 0 : rf_record_save(rf_record(root, RF_REC_SHARED_OPERATION, name), common, err);
+}
+
+static int remove_present(struct rf_record record, rf_error **err)
+{
+    return rf_record_exists(record) ? rf_record_remove(record, err) : 0; /* its volume may be locked */
 }
 
 int rf_operation_save(const rf_node_model *model, const char *name, const json_t *record, rf_error **err)
 {
-    rf_autofree char *state = rf_node_path(model, RF_STATE_DIR);
-    rf_autofree char *path = record_path(model->root, name), *mark = mark_path(model->root, name);
-    rf_autofree char *shared = shared_path(model->root, name);
+    const struct rf_record own = rf_record(model->root, RF_REC_OPERATION, name);
     rf_autojson json_t *stored = json_deep_copy(record);
     const bool shares = record && rf_guest_outlives_node(model->cluster, name) &&
                         strcmp(rf_cluster_placement(model->cluster, name) ?: "", model->profile->node.id) == 0;
     json_object_del(stored, "shared");
-    if (shares && (json_object_set_new(stored, "shared", json_true()) < 0 || share(shared, stored, err) < 0))
+    if (shares && (json_object_set_new(stored, "shared", json_true()) < 0 || share(model->root, name, stored, err) < 0))
         return -1;
-    if ((record && rf_operation_store(state, name, stored, err) < 0) ||
-        (!shares && rf_exists(shared) && rf_remove_file(shared, err) < 0) ||
-        (rf_exists(mark) && rf_remove_file(mark, err) < 0))
+    if ((record && rf_record_save(own, stored, err) < 0) ||
+        (!shares && remove_present(rf_record(model->root, RF_REC_SHARED_OPERATION, name), err) < 0) ||
+        remove_present(rf_record(model->root, RF_REC_OLD_RESTORE, name), err) < 0)
         return -1;
-    return record ? 0 : rf_remove_file(path, err);
+    return record ? 0 : rf_record_remove(own, err);
 }
 
 int rf_operation_unshare(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *state = rf_node_path(model, RF_STATE_DIR), *shared = shared_path(model->root, name);
     rf_autojson json_t *record = rf_operation_load(model->root, name);
     if (json_object_del(record, "shared") < 0)
         return 0;
-    return rf_operation_store(state, name, record, err) < 0 ? -1 : rf_remove_file(shared, err);
+    if (rf_record_save(rf_record(model->root, RF_REC_OPERATION, name), record, err) < 0)
+        return -1;
+    return rf_record_remove(rf_record(model->root, RF_REC_SHARED_OPERATION, name), err);
 }
 
 int rf_operation_begin(const rf_node_model *model, const char *name, enum rf_operation operation, json_t *details,

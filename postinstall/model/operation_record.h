@@ -14,8 +14,6 @@
 #include "postinstall/model/operation.h"
 
 #define RF_OPERATIONS_DIR RF_STATE_DIR "/operations"
-#define RF_OPERATION_SHARED "operation.json" /* the duplicate */
-#define RF_RESTORE_MARK "restore"            /* in a guest's state: how releases up to 0.2.0 scheduled a restore */
 
 /* The guest's record, which the caller owns; NULL if it has none. One that cannot be read is an empty object. */
 json_t *rf_operation_load(const char *root, const char *name);

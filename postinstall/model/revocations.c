@@ -8,19 +8,15 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/user_entries.h"
 
 #include <string.h>
 
 /* On the encrypted volume, if there is one. The suffix keeps the leader's copy from replacing it. */
-#define DIRECTORY RF_STATE_DIR "/ca"
-#define LIST DIRECTORY "/revocations.local"
-#define RECORD "revocations.json"
 #define VPN_KEYS "@vpn"
 #define ADMINS "@admins"
 #define AT_MAX ((json_int_t)1 << 53)
-
-enum { LIST_MAX = 16 << 20, RECORD_MAX = 4096 };
 
 static bool is_newer(const json_t *entry, const json_t *known)
 {
@@ -56,8 +52,10 @@ static bool add_newer(json_t *list, const json_t *offered)
 
 static json_t *load_own(const rf_node_model *model, rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(model, LIST);
-    rf_autojson json_t *list = rf_exists(path) ? rf_json_load(path, LIST_MAX, NULL) : json_object();
+    rf_autofree char *path = rf_record_path(rf_record(model->root, RF_REC_REVOCATIONS, NULL));
+    rf_autojson json_t *list = rf_record_exists(rf_record(model->root, RF_REC_REVOCATIONS, NULL))
+                                   ? rf_record_load(rf_record(model->root, RF_REC_REVOCATIONS, NULL))
+                                   : json_object();
     if (json_is_object(list))
         return RF_STEAL(list);
     rf_fail(err, RF_FAILED, "cannot read %s; delete it, and 'richtfest user list' fetches the controller's copy", path);
@@ -72,27 +70,20 @@ json_t *rf_revocations_load(const rf_node_model *model, rf_error **err)
     return list;
 }
 
-static int lock_list(const rf_node_model *model, struct rf_lock *ret_lock, rf_error **err)
-{
-    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *path = rf_format("%s/revocations.lock", run);
-    return rf_make_dirs(run, 0700, err) < 0 ? -1
-                                            : rf_lock_take(path, "richtfest user", NULL, NULL, ret_lock, NULL, err);
-}
-
 static int merge_locked(const rf_node_model *model, const json_t *offered, rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(model, LIST);
     rf_autojson json_t *list = load_own(model, err);
     if (!list || !add_newer(list, offered))
         return list ? 0 : -1;
-    rf_autofree char *text = rf_json_text(list), *directory = rf_node_path(model, DIRECTORY);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_record_save(rf_record(model->root, RF_REC_REVOCATIONS, NULL), list, err);
 }
 
 int rf_revocations_merge(const rf_node_model *model, const json_t *offered, rf_error **err)
 {
     rf_autolock struct rf_lock lock = {0};
-    return lock_list(model, &lock, err) < 0 ? -1 : merge_locked(model, offered, err);
+    return rf_record_lock(rf_record(model->root, RF_LOCK_REVOCATIONS, NULL), "richtfest user", &lock, err) < 0
+               ? -1
+               : merge_locked(model, offered, err);
 }
 
 static int store_locked(const struct rf_node_guest *controller, const json_t *entries, rf_error **err)
@@ -105,7 +96,10 @@ int rf_revocations_store(const struct rf_node_guest *controller, const json_t *r
                          rf_error **err)
 {
     rf_autolock struct rf_lock lock = {0};
-    rf_autojson json_t *now = lock_list(controller->node, &lock, err) < 0 ? NULL : rf_revocations_of(controller, err);
+    rf_autojson json_t *now =
+        rf_record_lock(rf_record(controller->node->root, RF_LOCK_REVOCATIONS, NULL), "richtfest user", &lock, err) < 0
+            ? NULL
+            : rf_revocations_of(controller, err);
     const char *key;
     json_t *entry;
     if (!now)
@@ -124,7 +118,7 @@ int rf_revocations_store(const struct rf_node_guest *controller, const json_t *r
 int rf_revocations_set(const struct rf_node_guest *controller, const char *user, const json_t *change, rf_error **err)
 {
     rf_autolock struct rf_lock lock = {0};
-    if (lock_list(controller->node, &lock, err) < 0)
+    if (rf_record_lock(rf_record(controller->node->root, RF_LOCK_REVOCATIONS, NULL), "richtfest user", &lock, err) < 0)
         return -1;
     rf_autojson json_t *entries = rf_revocations_of(controller, err), *name = json_string(user);
     if (!entries)
@@ -208,21 +202,14 @@ char *rf_revocations_stamp(const struct rf_node_guest *guest, const json_t *entr
     return stamp;
 }
 
-static char *recorded(const struct rf_node_guest *guest, const char *key)
-{
-    rf_autofree char *path = rf_guest_state_path(guest, RECORD);
-    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
-    return rf_strdup(rf_json_string(record, key));
-}
-
 /* The first failure is kept, because an alert with a changed text is sent again. */
 int rf_revocations_record(const struct rf_node_guest *guest, const char *stamp, const char *failure, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RECORD), *known = recorded(guest, "failure");
+    rf_autofree char *known = rf_record_string(rf_guest_record(guest, RF_REC_REVOKED), "failure");
     rf_autojson json_t *record = json_pack("{s:s*,s:s*}", "applied", stamp, "failure", failure);
     if (failure && (known || !rf_revocations_pending(guest)))
         return 0;
-    return rf_json_save(path, record, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_REVOKED), record, err);
 }
 
 bool rf_revocations_pending(const struct rf_node_guest *guest)
@@ -230,11 +217,12 @@ bool rf_revocations_pending(const struct rf_node_guest *guest)
     rf_autojson json_t *entries = rf_revocations_of(guest, NULL);
     if (!json_object_size(entries))
         return !entries;
-    rf_autofree char *stamp = rf_revocations_stamp(guest, entries), *applied = recorded(guest, "applied");
+    rf_autofree char *stamp = rf_revocations_stamp(guest, entries),
+                     *applied = rf_record_string(rf_guest_record(guest, RF_REC_REVOKED), "applied");
     return !applied || strcmp(applied, stamp) != 0;
 }
 
 char *rf_revocations_failure(const struct rf_node_guest *guest)
 {
-    return rf_revocations_pending(guest) ? recorded(guest, "failure") : NULL;
+    return rf_revocations_pending(guest) ? rf_record_string(rf_guest_record(guest, RF_REC_REVOKED), "failure") : NULL;
 }

@@ -7,12 +7,11 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/counters.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
-#define HISTORY RF_RUN_DIR "/load.json" /* {"sample", "points"} */
-
-enum { HISTORY_MAX = 64 << 20, PROC_MAX = 1 << 20 };
+enum { PROC_MAX = 1 << 20 };
 
 static json_int_t meminfo_bytes(const char *text, const char *label)
 {
@@ -84,8 +83,7 @@ json_t *rf_load_point(const json_t *before, const json_t *after)
 
 static json_t *load_file(const rf_node_model *model)
 {
-    rf_autofree char *path = rf_node_path(model, HISTORY);
-    json_t *file = rf_json_load(path, HISTORY_MAX, NULL);
+    json_t *file = rf_record_load(rf_record(model->root, RF_REC_LOAD, NULL));
     if (json_is_array(json_object_get(file, "points")))
         return file;
     json_decref(file);
@@ -101,9 +99,8 @@ int rf_load_record(const rf_node_model *model, const json_t *sample, rf_error **
     while (json_array_size(points) > RF_LOAD_POINTS)
         json_array_remove(points, 0);
     json_object_set_new(file, "sample", json_deep_copy(sample));
-    rf_autofree char *directory = rf_node_path(model, RF_RUN_DIR), *path = rf_node_path(model, HISTORY);
     rf_autofree char *text = json_dumps(file, JSON_COMPACT);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_record_write(rf_record(model->root, RF_REC_LOAD, NULL), text, err);
 }
 
 json_t *rf_load_history(const rf_node_model *model)

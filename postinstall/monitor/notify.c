@@ -3,16 +3,16 @@
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/monitor/channel.h"
 #include "postinstall/monitor/heartbeat.h"
 
 /* Holds the state while the system volume is full; otherwise each run would repeat every alert. */
-#define FALLBACK RF_RUN_DIR "/alerts.json"
 
 #define TEST_BODY "Alerts of this node reach you. This test is repeated after a week without alerts.\n"
 
-enum { FILE_MAX = 16 << 20, RETRY_SECONDS = 15 * 60 /* mail servers ban clients that fail to log in more often */ };
+enum { RETRY_SECONDS = 15 * 60 /* mail servers ban clients that fail to log in more often */ };
 
 static json_t *member(json_t *object, const char *key)
 {
@@ -23,8 +23,9 @@ static json_t *member(json_t *object, const char *key)
 
 json_t *rf_notify_load(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" RF_ALERTS_FILE, root), *fallback = rf_format("%s" FALLBACK, root);
-    rf_autojson json_t *stored = rf_json_load(rf_exists(fallback) ? fallback : path, FILE_MAX, NULL);
+    const struct rf_record unsaved = rf_record(root, RF_REC_UNSAVED_ALERTS, NULL);
+    rf_autojson json_t *stored =
+        rf_record_load(rf_record_exists(unsaved) ? unsaved : rf_record(root, RF_REC_ALERTS, NULL));
     json_t *state = json_is_object(stored) ? json_incref(stored) : json_object();
     member(state, "problems");
     member(state, "reported");
@@ -34,9 +35,9 @@ json_t *rf_notify_load(const char *root)
 
 int rf_notify_save(const char *root, const json_t *state, rf_error **err)
 {
-    rf_autofree char *text = rf_json_text(state);
-    const bool stored = rf_config_file_set(root, RF_ALERTS_FILE, text, 0600, NULL) == 0;
-    return rf_config_file_set(root, FALLBACK, stored ? NULL : text, 0600, err);
+    const struct rf_record unsaved = rf_record(root, RF_REC_UNSAVED_ALERTS, NULL);
+    const bool stored = rf_record_save(rf_record(root, RF_REC_ALERTS, NULL), state, NULL) == 0;
+    return stored ? rf_record_remove(unsaved, err) : rf_record_save(unsaved, state, err);
 }
 
 void rf_notify_result(json_t *state, const char *channel, const rf_error *error, time_t now)

@@ -9,9 +9,9 @@
 
 #define RF_ALERT_TEST_SECONDS (7 * 24 * 3600)
 
-/* {"problems": {KEY: MESSAGE}, "delayed": {KEY: SINCE}, "reported": RECORD, "heartbeat": ERROR,
+/* RF_REC_ALERTS is
+ * {"problems": {KEY: MESSAGE}, "delayed": {KEY: SINCE}, "reported": RECORD, "heartbeat": ERROR,
  *  "channels": {NAME: {"alerts": RECORD, "error", "failed_at", "tested"}}} */
-#define RF_ALERTS_FILE RF_STATE_DIR "/alerts.json"
 
 /* The stored state, or an empty one. The caller owns it. */
 json_t *rf_notify_load(const char *root);

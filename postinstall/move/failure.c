@@ -5,31 +5,24 @@
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "postinstall/model/operation_record.h"
+#include "postinstall/model/record.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { SHOWN_SECONDS = 24 * 3600, RECORD_MAX = 1 << 20 };
-
-static char *record_path(const rf_node_model *model, const char *name)
-{
-    return rf_node_path(model, RF_OPERATIONS_DIR "/%s.failed-move.json", name);
-}
+enum { SHOWN_SECONDS = 24 * 3600 };
 
 void rf_move_failure_record(const rf_node_model *model, const char *name, const char *target, const char *cause)
 {
-    rf_autofree char *directory = rf_node_path(model, RF_OPERATIONS_DIR), *path = record_path(model, name);
     rf_autofree char *shown = rf_strdup(cause);
     rf_autojson json_t *record = json_pack("{s:I,s:s,s:o*}", "time", (json_int_t)time(NULL), "to", target, "cause",
                                            json_string(rf_printable(shown)));
-    if (rf_make_dirs(directory, 0700, NULL) == 0)
-        rf_json_save(path, record, NULL);
+    rf_record_save(rf_record(model->root, RF_REC_FAILED_MOVE, name), record, NULL);
 }
 
 char *rf_move_failure(const rf_node_model *model, const char *name, time_t now)
 {
-    rf_autofree char *path = record_path(model, name);
-    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
+    rf_autojson json_t *record = rf_record_load(rf_record(model->root, RF_REC_FAILED_MOVE, name));
     if (!rf_json_string(record, "to") || llabs(now - rf_json_integer(record, "time", 0)) > SHOWN_SECONDS)
         return NULL;
     return rf_format("the move of %s to %s failed (%s); repeat it, or clear this with 'richtfest guest abandon %s'",
@@ -38,6 +31,5 @@ char *rf_move_failure(const rf_node_model *model, const char *name, time_t now)
 
 int rf_move_failure_forget(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *path = record_path(model, name);
-    return rf_remove_file(path, err);
+    return rf_record_remove(rf_record(model->root, RF_REC_FAILED_MOVE, name), err);
 }

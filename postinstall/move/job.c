@@ -8,14 +8,11 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
-#define JOURNALS RF_STATE_CLUSTER "/moves"
-
-enum { JOURNAL_MAX = 32 << 20 };
-
-static const char *const suffixes[] = {[RF_MOVE_SOURCE] = ".out.json", [RF_MOVE_TARGET] = ".in.json"};
+static const char *const sides[] = {[RF_MOVE_SOURCE] = "out", [RF_MOVE_TARGET] = "in"};
 static const char *const intent_keys[] = {"id", "from", "to", "kind"};
 
 static const struct rf_move_ops *const variants[] = {
@@ -46,18 +43,17 @@ int rf_move_identify(struct rf_move *move, const json_t *record, rf_error **err)
     return rf_fail(err, RF_FAILED, "Richtfest " RF_VERSION " does not know this kind of move; upgrade the node");
 }
 
-static char *journal_path(const struct rf_move *move)
+static struct rf_record journal_of(const struct rf_move *move, enum rf_move_side side)
 {
-    return rf_node_path(move->model, JOURNALS "/%s%s", move->name, suffixes[move->side]);
+    return (struct rf_record){move->model->root, RF_REC_MOVE, move->name, .part = sides[side]};
 }
 
 static int take_lock(struct rf_move *move, bool wait, rf_error **err)
 {
-    rf_autofree char *name = rf_format("move-%s", move->name), *directory = rf_node_path(move->model, RF_RUN_DIR);
-    rf_autofree char *path = rf_format("%s/cluster-%s.lock", directory, name);
+    const struct rf_record lock = rf_record(move->model->root, RF_LOCK_MOVE_JOURNAL, move->name);
     if (wait)
-        return rf_bundle_lock(move->model->root, name, &move->lock, err) < 0 ? -1 : 1;
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_lock_try(path, "richtfest cluster", &move->lock, err);
+        return rf_record_lock(lock, "richtfest cluster", &move->lock, err) < 0 ? -1 : 1;
+    return rf_record_try_lock(lock, "richtfest cluster", &move->lock, err);
 }
 
 int rf_move_open(struct rf_move *move, bool wait, rf_error **err)
@@ -67,8 +63,7 @@ int rf_move_open(struct rf_move *move, bool wait, rf_error **err)
     const int taken = take_lock(move, wait, err);
     if (taken <= 0)
         return taken;
-    rf_autofree char *path = journal_path(move);
-    if (rf_exists(path) && !(move->journal = rf_json_load(path, JOURNAL_MAX, err)))
+    if (rf_record_read(journal_of(move, move->side), &move->journal, err) < 0)
         return -1;
     if (move->journal && rf_move_identify(move, move->journal, err) < 0)
         return -1;
@@ -107,11 +102,9 @@ bool rf_move_flag(const struct rf_move *move, const char *key)
 
 int rf_move_note(struct rf_move *move, const char *key, json_t *value, rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(move->model, JOURNALS), *path = journal_path(move);
     rf_autojson json_t *next = json_copy(move->journal);
     json_object_set_new(next, key, value);
-    rf_autosecret char *text = rf_json_text(next);
-    if (rf_make_dirs(directory, 0700, err) < 0 || rf_write_file(path, text, strlen(text), 0600, err) < 0)
+    if (rf_record_save(journal_of(move, move->side), next, err) < 0)
         return -1;
     json_object_update(move->journal, next); /* only now: nothing may act on what a crash would forget */
     return 0;
@@ -119,20 +112,18 @@ int rf_move_note(struct rf_move *move, const char *key, json_t *value, rf_error 
 
 int rf_move_forget(const struct rf_move *move, rf_error **err)
 {
-    rf_autofree char *path = journal_path(move);
-    return rf_remove_file(path, err);
+    return rf_record_remove(journal_of(move, move->side), err);
 }
 
 bool rf_move_has_journal(const struct rf_move *move, enum rf_move_side side)
 {
-    rf_autofree char *path = journal_path(&(struct rf_move){.model = move->model, .side = side, .name = move->name});
-    return rf_exists(path);
+    return rf_record_exists(journal_of(move, side));
 }
 
 json_t *rf_move_journals(const char *root, enum rf_move_side side)
 {
     json_t *names = json_object();
-    rf_autofree char *pattern = rf_format("%s" JOURNALS "/*%s", root, suffixes[side]);
+    rf_autofree char *pattern = rf_record_path((struct rf_record){root, RF_REC_MOVE, .part = sides[side]});
     for (rf_autolisting found = rf_list_matches(pattern); rf_listing_next(&found);) {
         const char *file = found.name;
         json_object_setn_new(names, file, strcspn(file, "."), json_true());

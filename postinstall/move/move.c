@@ -15,6 +15,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/move/failure.h"
 #include "postinstall/move/source.h"
 #include "postinstall/move/target.h"
@@ -324,8 +325,7 @@ int rf_move_guest(const rf_node_model *model, struct rf_step_env *env, const str
         return -1;
     if (rf_move_placed(&move, request->target))
         return 0;
-    rf_autofree char *journal = rf_location_journal(model->root, move.name);
-    if (rf_exists(journal))
+    if (rf_record_exists(rf_record(model->root, RF_REC_POOL_MOVE, move.name)))
         return rf_fail(err, RF_BAD_MACHINE, "a move of %s to another pool is unfinished; run 'richtfest apply --node'",
                        move.name);
     const int outcome = admit_and_run(&move, options->kill_at, err);

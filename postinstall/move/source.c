@@ -252,18 +252,6 @@ int rf_source_commit(struct rf_move *move, rf_error **err)
     return finish(move, "to", err) < 0 ? -1 : rf_move_commit(move, err);
 }
 
-/* These would pass for current if the guest came back. */
-static int remove_observations(const struct rf_move *move, rf_error **err)
-{
-    static const char *const files[] = {"health.json", "probes.json", "outage"};
-    for (size_t i = 0; i < RF_COUNT(files); i++) {
-        rf_autofree char *path = rf_node_path(move->model, RF_STATE_GUESTS "/%s/%s", move->name, files[i]);
-        if (rf_remove_file(path, err) < 0)
-            return -1;
-    }
-    return 0;
-}
-
 /* If high availability has ended the move and kept the guest here, its snapshot metadata is still missing. */
 static int clean_shared(const struct rf_move *move, rf_error **err)
 {
@@ -272,8 +260,10 @@ static int clean_shared(const struct rf_move *move, rf_error **err)
     if (kept && definition && !*rf_move_text(move, "restored") &&
         rf_definition_write(move->model->libvirt, definition, err) < 0)
         return -1;
-    return !kept && (rf_move_detach(move, err) < 0 || remove_observations(move, err) < 0) ? -1
-                                                                                          : rf_move_forget(move, err);
+    return !kept && (rf_move_detach(move, err) < 0 ||
+                     rf_guest_records_remove(move->model->root, move->name, RF_RECORD_OBSERVED, err) < 0)
+               ? -1
+               : rf_move_forget(move, err);
 }
 
 static int remove_released(const struct rf_move *move, rf_error **err)
@@ -305,7 +295,8 @@ int rf_source_clean(struct rf_move *move, rf_error **err)
     if (has_failed_over(move)) /* replication then puts them aside */
         return rf_pool_there(move->model, err) < 0 || rename_disks(move, false, err) < 0 ? -1
                                                                                          : rf_move_forget(move, err);
-    if (disable_here(move, err) < 0 || remove_released(move, err) < 0 || remove_observations(move, err) < 0)
+    if (disable_here(move, err) < 0 || remove_released(move, err) < 0 ||
+        rf_guest_records_remove(move->model->root, move->name, RF_RECORD_OBSERVED, err) < 0)
         return -1;
     rf_pool_refresh(move->model);
     return rf_move_forget(move, err);

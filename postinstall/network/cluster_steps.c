@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/lock.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 #include "postinstall/network/front.h"
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/routing.h"
@@ -42,10 +43,8 @@ typedef int cluster_action(const rf_node_model *model, const rf_cluster *cluster
 static int with_current_view(const rf_node_model *model, struct rf_step_env *env, cluster_action *action,
                              rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(model, RF_RUN_DIR), *path = rf_format("%s/mesh.lock", directory);
     rf_autolock struct rf_lock lock = {0};
-    if (rf_make_dirs(directory, 0700, err) < 0 ||
-        rf_lock_take(path, "cluster network", NULL, NULL, &lock, NULL, err) < 0)
+    if (rf_record_lock(rf_record(model->root, RF_LOCK_MESH, NULL), "cluster network", &lock, err) < 0)
         return -1;
     if (model->cluster->state == RF_CLUSTER_REMOVED)
         return action(model, model->cluster, env->runner, err);

@@ -6,14 +6,13 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/tools/certificate.h"
+#include "postinstall/model/record.h"
 #include "postinstall/network/proxy.h"
 
 #include <string.h>
 
 /* Caddy renews in the last third of a certificate's lifetime; halfway through that, renewal is failing. */
 enum { OVERDUE_DIVISOR = 6 };
-
-#define REPORTED "renewal-warning" /* in the guest's state: the warning that was reported last */
 
 char *rf_renewal_warning(const struct rf_node_guest *guest, time_t now)
 {
@@ -33,7 +32,7 @@ char *rf_renewal_warning(const struct rf_node_guest *guest, time_t now)
 static json_t *change_of(const struct rf_node_guest *guest, time_t now)
 {
     const char *name = guest->asked->name;
-    rf_autofree char *path = rf_guest_state_path(guest, REPORTED), *reported = rf_read_line(path);
+    rf_autofree char *reported = rf_record_line(rf_guest_record(guest, RF_REC_RENEWAL));
     rf_autofree char *warning = rf_renewal_warning(guest, now);
     if (warning && (!reported || strcmp(warning, reported) != 0))
         return json_pack("{s:s,s:b,s:s}", "guest", name, "over", 0, "message", warning);
@@ -59,11 +58,10 @@ void rf_renewal_reported(const rf_node_model *model, const json_t *changes)
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const json_t *change = json_array_get(changes, i);
         const struct rf_node_guest *guest = rf_node_guest_named(model, rf_json_string(change, "guest"));
-        rf_autofree char *state = rf_guest_state_path(guest, ""), *path = rf_guest_state_path(guest, REPORTED);
         rf_autofree char *line = rf_format("%s\n", rf_json_string(change, "message"));
         if (rf_json_true(change, "over"))
-            rf_remove_file(path, NULL);
-        else if (rf_make_dirs(state, 0700, NULL) == 0)
-            rf_write_file(path, line, strlen(line), 0600, NULL);
+            rf_record_remove(rf_guest_record(guest, RF_REC_RENEWAL), NULL);
+        else
+            rf_record_write(rf_guest_record(guest, RF_REC_RENEWAL), line, NULL);
     }
 }

@@ -5,6 +5,7 @@
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/record.h"
 #include "postinstall/network/bridge.h"
 #include "postinstall/network/card.h"
 #include "postinstall/network/stand_in.h"
@@ -13,26 +14,20 @@
 
 #include <string.h>
 
-#define JOURNAL RF_CONFIG_DIR "/uplink-rollback.json"
-
-enum { JOURNAL_MAX = 1 << 20 };
-
 int rf_uplink_lock(const rf_node_model *node, struct rf_lock *ret_lock, rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(node, RF_RUN_DIR), *path = rf_format("%s/uplink.lock", directory);
-    if (rf_make_dirs(directory, 0700, err) < 0)
-        return -1;
-    return rf_lock_take(path, "an uplink change", NULL, NULL, ret_lock, NULL, err);
+    return rf_record_lock(rf_record(node->root, RF_LOCK_UPLINK, NULL), "an uplink change", ret_lock, err);
 }
 
 int rf_uplink_recover(rf_runner *runner, const rf_node_model *node, rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(node, JOURNAL);
-    if (!rf_exists(path))
+    rf_autofree char *path = rf_record_path(rf_record(node->root, RF_REC_UPLINK_ROLLBACK, NULL));
+    if (!rf_record_exists(rf_record(node->root, RF_REC_UPLINK_ROLLBACK, NULL)))
         return 0;
-    rf_autojson json_t *journal = rf_json_load(path, JOURNAL_MAX, err);
+    rf_autojson json_t *journal = rf_record_load_from(RF_REC_UPLINK_ROLLBACK, path, err);
     rf_autouplinkfiles struct rf_uplink_files previous = rf_uplink_files_from_json(journal);
-    if (!journal || rf_uplink_activate(runner, node, &previous, err) < 0 || rf_remove_file(path, err) < 0)
+    if (!journal || rf_uplink_activate(runner, node, &previous, err) < 0 ||
+        rf_record_remove(rf_record(node->root, RF_REC_UPLINK_ROLLBACK, NULL), err) < 0)
         return rf_wrap(err, "cannot restore the previous network configuration");
     return 1;
 }
@@ -42,8 +37,7 @@ static int write_journal(const rf_node_model *node, const struct rf_uplink_files
     rf_autojson json_t *journal = rf_uplink_files_to_json(files);
     if (!journal)
         return rf_fail(err, RF_BAD_MACHINE, "an uplink file in " RF_NETWORKD_DIR " is not UTF-8; convert it");
-    rf_autofree char *text = rf_json_text(journal);
-    return rf_config_file_set(node->root, JOURNAL, text, 0600, err);
+    return rf_record_save(rf_record(node->root, RF_REC_UPLINK_ROLLBACK, NULL), journal, err);
 }
 
 /* A gateway that was already configured and silent must not block unrelated changes. */
@@ -98,7 +92,7 @@ int rf_uplink_change(rf_runner *runner, const rf_node_model *node, struct rf_upl
     /* An isolated LAN has no gateway to lose: a lease is enough there. */
     if (try_files(runner, node, &previous, files, worked, &failure) == 0 ||
         (!worked && !rf_uplink_static_families(files) && rf_uplink_has_address(runner, node, files)))
-        return rf_config_file_set(node->root, JOURNAL, NULL, 0, err);
+        return rf_record_remove(rf_record(node->root, RF_REC_UPLINK_ROLLBACK, NULL), err);
     rf_autofree char *why = rf_error_text(failure);
     if (rf_uplink_recover(runner, node, err) < 0)
         return rf_wrap(err, "%s", why);

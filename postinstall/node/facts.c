@@ -28,6 +28,7 @@
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/record.h"
 #include "postinstall/network/bridge.h"
 #include "postinstall/network/cluster_steps.h"
 #include "postinstall/network/firewall.h"
@@ -109,12 +110,6 @@ static json_t *pool_json(const char *root, virConnectPtr connection)
     return json_pack("{s:b,s:b}", "active", virStoragePoolIsActive(pool) == 1, "autostart", autostart);
 }
 
-static bool state_file(const char *root, const char *guest, const char *file)
-{
-    rf_autofree char *path = rf_format("%s%s/%s/%s", root, RF_STATE_GUESTS, guest, file);
-    return rf_exists(path);
-}
-
 static json_t *guest_json(const char *root, virDomainPtr domain)
 {
     const char *name = virDomainGetName(domain);
@@ -128,20 +123,21 @@ static json_t *guest_json(const char *root, virDomainPtr domain)
     if (rf_domain_answers(domain) && virDomainGetBlockInfo(domain, "vda", &disk, 0) < 0)
         virDomainGetBlockInfo(domain, "sda", &disk, 0); /* plain devices */
     rf_autofree char *digest = rf_domain_digest_of(domain);
-    bool healthy = state == VIR_DOMAIN_RUNNING && state_file(root, name, "health.json");
+    bool healthy = state == VIR_DOMAIN_RUNNING && rf_record_exists(rf_record(root, RF_REC_HEALTH, name));
     json_t *guest = json_pack("{s:s,s:s,s:I,s:b,s:b,s:b}", "uuid", uuid, "state", rf_domain_state_name(state), "disk",
                               (json_int_t)disk.capacity, "autostart", autostart, "settled",
-                              state_file(root, name, "settled.json"), "healthy", healthy);
+                              rf_record_exists(rf_record(root, RF_REC_SETTLED, name)), "healthy", healthy);
     rf_autofree char *tuning = digest ? rf_domain_tuning_given(domain) : NULL;
     json_t *data_disks = digest ? rf_domain_data_disk_sizes(domain) : NULL;
     if (data_disks)
         json_object_set_new(guest, "data_disks", data_disks);
-    if (rf_off_why(domain, &why) == RF_OFF_SHUT && !state_file(root, name, RF_RETIRED_FILE))
+    if (rf_off_why(domain, &why) == RF_OFF_SHUT && !rf_record_exists(rf_record(root, RF_REC_RETIRED, name)))
         json_object_set_new(guest, "shut", json_true());
     if (digest)
         json_object_set_new(guest, "digest", json_string(digest));
-    rf_autofree char *xml =
-        digest && !state_file(root, name, "born") ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
+    rf_autofree char *xml = digest && !rf_record_exists(rf_record(root, RF_REC_BORN, name))
+                                ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE)
+                                : NULL;
     rf_autofree char *original = rf_domain_original(name, xml);
     if (original)
         json_object_set_new(guest, "copy_of", json_string(original));
@@ -150,12 +146,11 @@ static json_t *guest_json(const char *root, virDomainPtr domain)
         json_object_set(guest, "devices", added);
     if (tuning && *tuning)
         json_object_set_new(guest, "tuning", json_string(tuning));
-    rf_autofree char *path = rf_format("%s%s/%s/" RF_CONFIGURED_FILE, root, RF_STATE_GUESTS, name);
-    rf_autofree char *configured = rf_configure_recorded(path, "digest"),
-                     *programs = rf_configure_recorded(path, "programs");
-    rf_autofree char *file = rf_format("%s%s/%s/" RF_REFUSED_FILE, root, RF_STATE_GUESTS, name);
-    rf_autofree char *refused = rf_programs_refused(file);
-    if (configured && !state_file(root, name, RF_SECRET_FILE))
+    const struct rf_record applied = rf_record(root, RF_REC_CONFIGURED, name);
+    rf_autofree char *configured = rf_record_string(applied, "digest"),
+                     *programs = rf_record_string(applied, "programs");
+    rf_autofree char *refused = rf_programs_refused(root, name);
+    if (configured && !rf_record_exists(rf_record(root, RF_REC_SECRETS, name)))
         json_object_set_new(guest, "configured", json_string(configured));
     if (programs)
         json_object_set_new(guest, "programs", json_string(programs));

@@ -21,6 +21,7 @@
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/node/facts.h"
@@ -135,8 +136,8 @@ static json_t *locked_json(const struct rf_node_guest *guest)
 /* Newer programs have failed in it. */
 static void add_programs(json_t *json, const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_REFUSED_FILE), *why = rf_configure_recorded(path, "words"),
-                     *programs = rf_configure_recorded(path, "programs");
+    const struct rf_record refused = rf_guest_record(guest, RF_REC_REFUSED);
+    rf_autofree char *why = rf_record_string(refused, "words"), *programs = rf_record_string(refused, "programs");
     if (why && rf_configure_programs(guest, programs)) /* else the node has others meanwhile */
         json_object_set_new(json, "programs_refused", json_string(why));
 }

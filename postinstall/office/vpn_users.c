@@ -6,15 +6,14 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/users.h"
 
 #include <string.h>
 #include <strings.h>
 
-#define RECORD RF_STATE_DIR "/vpn-users.json" /* {"time", "users": {USER: "active" | "disabled" | "missing"}} */
-
-enum { RECORD_MAX = 1 << 20, PING_SECONDS = 5, INTERVAL_SECONDS = 3600 };
+enum { PING_SECONDS = 5, INTERVAL_SECONDS = 3600 };
 
 json_t *rf_users_if_reachable(const struct rf_node_guest *controller)
 {
@@ -25,8 +24,7 @@ json_t *rf_users_if_reachable(const struct rf_node_guest *controller)
 
 static json_t *load(const rf_node_model *model)
 {
-    rf_autofree char *path = rf_node_path(model, RECORD);
-    return rf_json_load(path, RECORD_MAX, NULL);
+    return rf_record_load(rf_record(model->root, RF_REC_VPN_USERS, NULL));
 }
 
 /* The accounts of all domains; NULL if one did not answer. */
@@ -90,8 +88,7 @@ void rf_vpn_users_check(const rf_node_model *model, rf_users_source *source, tim
             json_object_set_new(users, user, json_string(state_of(accounts, user)));
     }
     rf_autojson json_t *record = json_pack("{s:I,s:o}", "time", (json_int_t)now, "users", users);
-    rf_autofree char *path = rf_node_path(model, RECORD);
-    rf_json_save(path, record, NULL); /* a full disk has its own alert */
+    rf_record_save(rf_record(model->root, RF_REC_VPN_USERS, NULL), record, NULL); /* a full disk has its own alert */
 }
 
 bool rf_vpn_users_due(const rf_node_model *model, time_t now)

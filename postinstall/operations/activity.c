@@ -13,6 +13,7 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/move/failure.h"
 #include "postinstall/move/job.h"
@@ -70,9 +71,8 @@ static void add_move(json_t *status, const rf_node_model *model, const char *nam
         add_entry(status, name, rf_operations[RF_OP_MOVE].name, "interrupted", message);
     if (message)
         add_problem(status, name, "/move", message, false);
-    rf_autofree char *journal = rf_location_journal(model->root, name);
     rf_autoobstacle struct rf_obstacle obstacle = {0};
-    if (!holder && rf_exists(journal))
+    if (!holder && rf_record_exists(rf_record(model->root, RF_REC_POOL_MOVE, name)))
         obstacle = rf_claim_obstacle(model, name, RF_OP_START);
     if (obstacle.verdict == RF_VERDICT_REFUSE)
         add_problem(status, name, "/move", obstacle.reason, true);

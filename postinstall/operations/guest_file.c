@@ -413,7 +413,7 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
 /* What the node keeps of it beside its definition. */
 static int remove_files(const rf_node_model *model, const char *name, const char *disk, rf_error **err)
 {
-    rf_autofree char *state = rf_node_path(model, "%s/%s", RF_STATE_GUESTS, name);
+    rf_autofree char *state = rf_guest_directory(model->root, name);
     if (rf_owner_withdraw(name, err) < 0 || (disk && rf_image_remove(disk, err) < 0) ||
         remove_data_disks(model, name, err) < 0 || rf_condition_remove(model, name, err) < 0 ||
         rf_partial_abandon(model, name, err) < 0)

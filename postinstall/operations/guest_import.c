@@ -21,6 +21,7 @@
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/export_set.h"
 #include "postinstall/operations/guest_file.h"
@@ -64,17 +65,14 @@ int rf_guest_import_clean(const rf_node_model *model, const char *name, rf_error
 /* The guest's passwords are not generated again. Only those that probes need are, and the guest is reconfigured. */
 static int mark_provisioned(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
-    char born[RF_UUID_TEXT];
-    rf_autofree char *state = rf_guest_state_path(guest, ""), *birth = rf_guest_state_path(guest, "born");
-    rf_autofree char *settled = rf_guest_state_path(guest, "settled.json");
+    rf_autofree char *state = rf_guest_directory(guest->node->root, guest->asked->name);
     rf_autofree char *text = rf_format("{\"uuid\": \"%s\", \"recipe\": \"%s\"}\n", guest->uuid, guest->recipe->name);
     const struct rf_lineage former = rf_lineage_of(guest);
-    rf_uuid_random(born);
-    if (rf_remove_tree(state, err) < 0 || rf_make_dirs(state, 0700, err) < 0 || rf_guest_address_keep(guest, err) < 0 ||
-        rf_write_file(birth, born, strlen(born), 0600, err) < 0 || rf_secret_mark_known(guest, err) < 0 ||
+    if (rf_remove_tree(state, err) < 0 || rf_guest_address_keep(guest, err) < 0 ||
+        rf_guest_renew_born(guest, err) < 0 || rf_secret_mark_known(guest, err) < 0 ||
         rf_lineage_begin(guest, source, &former, err) < 0 || (source && rf_restored_mark(guest, NULL, err) < 0))
         return -1;
-    return rf_write_file(settled, text, strlen(text), 0600, err);
+    return rf_record_write(rf_guest_record(guest, RF_REC_SETTLED), text, err);
 }
 
 /* The first of the guest's image files that exists, or NULL. */

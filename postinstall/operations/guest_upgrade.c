@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
 
@@ -129,7 +130,7 @@ static char *take_snapshot(struct rf_step_env *env, const struct rf_node_guest *
 {
     if (rf_snapshot_spent(guest, WHAT, err) < 0 || rf_snapshot_once(env, guest, WHAT, WHAT, err) < 0)
         return NULL;
-    rf_autofree char *path = rf_guest_state_path(guest, "before-" WHAT), *note = rf_read_line(path);
+    rf_autofree char *note = rf_record_line(rf_change_record(guest, WHAT));
     if (!note || !strchr(note, ' ')) {
         rf_fail(err, RF_BAD_MACHINE, "%s does not support snapshots, so nothing was changed", guest->asked->name);
         return NULL;

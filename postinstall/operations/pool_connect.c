@@ -10,6 +10,7 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/logins.h"
+#include "postinstall/model/record.h"
 #include "postinstall/storage/ceph_client.h"
 #include "postinstall/storage/pool.h"
 #include "profiles/values/storage_names.h"
@@ -18,7 +19,7 @@
 #include <errno.h>
 #include <string.h>
 
-enum { FIRST_LANE = 80200, LOGIN_MAX = 1 << 16 }; /* beside those of raid/pool/steps.c */
+enum { FIRST_LANE = 80200 }; /* beside those of raid/pool/steps.c */
 
 /* The record without its token. */
 static json_t *settings_of(const rf_profile *profile, const struct rf_pool *asked)
@@ -66,7 +67,7 @@ int rf_pool_login(const struct rf_pool *asked, const char *password, rf_error **
 static int reach(const struct rf_pool *asked, const json_t *pool, rf_error **err)
 {
     rf_autofree char *path = login_path(asked->name, asked->shared);
-    rf_autojson json_t *login = asked->user ? rf_json_load(path, LOGIN_MAX, NULL) : NULL;
+    rf_autojson json_t *login = asked->user ? rf_record_load_from(RF_REC_LOGIN, path, NULL) : NULL;
     const char *password = rf_json_string(login, "password");
     if (asked->user && (!password || !rf_json_is(login, "user", asked->user) ||
                         !rf_json_is(login, "server", rf_json_field(pool, "server"))))

@@ -24,6 +24,7 @@
 #include "postinstall/model/move_journal.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/record.h"
 #include "postinstall/operations/image_copy.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/owner.h"
@@ -90,9 +91,7 @@ static struct rf_mirror mirror_of(const struct job *job)
 
 static int save_journal(const struct job *job, rf_error **err)
 {
-    rf_autofree char *path = rf_location_journal(job->root, job->name), *text = rf_json_text(job->journal);
-    rf_autofree char *directory = rf_path_in_directory_of("/", path);
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+    return rf_record_save(rf_record(job->root, RF_REC_POOL_MOVE, job->name), job->journal, err);
 }
 
 /* Writing a definition replaces its snapshot metadata, so the journal has the only safe copy meanwhile. */
@@ -427,10 +426,11 @@ int rf_pool_move(const rf_node_model *model, struct rf_step_env *env, const stru
 static enum rf_probe step_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    rf_autofree char *path = rf_location_journal(guest->node->root, guest->asked->name);
     rf_autofree char *mover = rf_claim_holder(guest->node, guest->asked->name, RF_OP_MOVE);
     (void)env, (void)err;
-    return !mover && rf_exists(path) ? RF_PROBE_TODO : RF_PROBE_DONE;
+    return !mover && rf_record_exists(rf_record(guest->node->root, RF_REC_POOL_MOVE, guest->asked->name))
+               ? RF_PROBE_TODO
+               : RF_PROBE_DONE;
 }
 
 static int step_apply(struct rf_step_env *env, const void *arg, rf_error **err)

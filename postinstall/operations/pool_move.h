@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * Moving a guest's disks to another pool of the same node, one after the other. While a disk moves, the journal
- * (rf_location_journal) is
+ * (RF_REC_POOL_MOVE) is
  *   {"format": 1, "disk": INDEX, "from": POOL, "to": POOL, "live", "restart", "pausing"?, "definition"?}
  * The old image is current until the location record or libvirt names the new one.
  */

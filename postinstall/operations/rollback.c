@@ -30,6 +30,7 @@
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/guest_upgrade.h"
@@ -46,22 +47,12 @@
 
 enum { AGAIN_SECONDS = 2, OPTIONAL_AGENT_SECONDS = 10, COMMAND_SECONDS = 10, HOOK_SECONDS = 120 };
 
-/* What it was told and asked for, as digests, and its certificate, whose key it may no longer have. */
-static const char *const beliefs[] = {RF_CONFIGURED_FILE, "enrolled.json", "grown", "certificate.pem"};
-
 int rf_guest_forget_changes(const struct rf_node_guest *guest, rf_error **err)
 {
-    char born[RF_UUID_TEXT];
-    rf_autofree char *mark = rf_guest_state_path(guest, "born");
-    for (size_t i = 0; i < RF_COUNT(beliefs); i++) {
-        rf_autofree char *path = rf_guest_state_path(guest, beliefs[i]);
-        if (rf_remove_file(path, err) < 0)
-            return -1;
-    }
-    if (rf_secret_forget_member(guest, err) < 0 || rf_restored_mark(guest, NULL, err) < 0)
+    if (rf_guest_records_remove(guest->node->root, guest->asked->name, RF_RECORD_RESET, err) < 0 ||
+        rf_secret_forget_member(guest, err) < 0 || rf_restored_mark(guest, NULL, err) < 0)
         return -1;
-    rf_uuid_random(born); /* a directory's members are enrolled in that one */
-    return rf_write_file(mark, born, strlen(born), 0600, err);
+    return rf_guest_renew_born(guest, err); /* a directory's members are enrolled in that one */
 }
 
 /* The agent may need a moment: its channel is a new one. */
@@ -102,27 +93,19 @@ static bool has_accounts(const struct rf_node_guest *guest)
     return false;
 }
 
-/* Was that file of the guest's state written after the snapshot? */
-static bool older_than(const struct rf_node_guest *guest, const char *file, int64_t taken)
-{
-    struct stat status;
-    rf_autofree char *path = rf_guest_state_path(guest, file);
-    return stat(path, &status) == 0 && taken < (int64_t)status.st_mtime;
-}
-
 static void tell_rest(const struct rf_node_guest *guest, int64_t taken, char **words)
 {
     const bool told = guest->recipe && json_array_size(guest->recipe->configure);
     if (told)
         rf_append(words, "run 'richtfest apply --node' to reapply the profile changes made since the snapshot%s\n",
                   guest->recipe->serves_directory ? " and to re-enrol the domain members" : "");
-    else if (guest->recipe && older_than(guest, RF_UNTOLD_FILE, taken))
+    else if (guest->recipe && taken < rf_record_time(rf_guest_record(guest, RF_REC_UNTOLD)))
         rf_append(words, "profile changes made since the snapshot are not applied to this guest; repeat them manually: "
                          "admins removed from node.admins since then can log in again\n");
     if (has_accounts(guest))
         rf_append(words, "passwords are back to those of the snapshot; accounts added later have no password until you "
                          "set one in the guest\n");
-    if (older_than(guest, "settled.json", taken))
+    if (taken < rf_record_time(rf_guest_record(guest, RF_REC_SETTLED)))
         rf_append(
             words,
             "this snapshot was taken before the first boot finished, and the seed has been removed; if the guest does "

@@ -7,6 +7,7 @@
 #include "base/core/units.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/model/newest.h"
+#include "postinstall/model/record.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
@@ -309,25 +310,19 @@ json_t *rf_copy_points(const rf_node_model *model)
     return points;
 }
 
-static char *lock_path(const rf_node_model *model, const char *name, enum rf_copy_lock lock)
-{
-    return rf_node_path(model, RF_COPY_RUN_DIR "/%s.%s.lock", name, lock == RF_COPY_POINT ? "point" : "transfer");
-}
-
 int rf_copy_lock(const rf_node_model *model, const char *name, enum rf_copy_lock lock, bool wait,
                  struct rf_lock *ret_lock, rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(model, RF_COPY_RUN_DIR), *path = lock_path(model, name, lock);
-    if (rf_make_dirs(directory, 0700, err) < 0)
-        return -1;
+    const struct rf_record record =
+        rf_record(model->root, lock == RF_COPY_POINT ? RF_LOCK_POINT : RF_LOCK_TRANSFER, name);
     if (!wait)
-        return rf_lock_try(path, "replication", ret_lock, err);
-    return rf_lock_take(path, "replication", NULL, NULL, ret_lock, NULL, err) < 0 ? -1 : 1;
+        return rf_record_try_lock(record, "replication", ret_lock, err);
+    return rf_record_lock(record, "replication", ret_lock, err) < 0 ? -1 : 1;
 }
 
 bool rf_copy_transferring(const rf_node_model *model, const char *name)
 {
-    rf_autofree char *path = lock_path(model, name, RF_COPY_TRANSFER);
+    rf_autofree char *path = rf_record_path(rf_record(model->root, RF_LOCK_TRANSFER, name));
     rf_autofd int lock = open(path, O_RDONLY | O_CLOEXEC);
     return lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) < 0;
 }

@@ -3,24 +3,17 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/role.h"
 
 #include <string.h>
 #include <sys/param.h>
 
-#define HISTORIES RF_STATE_DIR "/replication"
-
 enum {
-    HISTORY_MAX = 65536,
     RETRY_SECONDS = 120,
     TICK_SLACK_SECONDS = 30, /* the timer ticks once a minute, and not always at the same second */
 };
-
-static char *history_path(const rf_node_model *model, const char *name)
-{
-    return rf_node_path(model, HISTORIES "/%s.json", name);
-}
 
 static const char *role_name(const struct rf_node_guest *guest)
 {
@@ -29,8 +22,7 @@ static const char *role_name(const struct rf_node_guest *guest)
 
 json_t *rf_history_load(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = history_path(guest->node, guest->asked->name);
-    rf_autojson json_t *history = rf_json_load(path, HISTORY_MAX, NULL);
+    rf_autojson json_t *history = rf_record_load(rf_record(guest->node->root, RF_REC_REPLICATION, guest->asked->name));
     const bool current = rf_same(rf_json_string(history, "role"), role_name(guest)) &&
                          rf_same(rf_json_string(history, "peer"), rf_copy_peer(guest));
     return current ? RF_STEAL(history) : json_object();
@@ -38,11 +30,9 @@ json_t *rf_history_load(const struct rf_node_guest *guest)
 
 static int save(const struct rf_node_guest *guest, json_t *history, rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(guest->node, HISTORIES);
-    rf_autofree char *path = history_path(guest->node, guest->asked->name);
     json_object_update_missing_new(history, json_pack("{s:s,s:s?,s:I}", "role", role_name(guest), "peer",
                                                       rf_copy_peer(guest), "since", (json_int_t)time(NULL)));
-    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_json_save(path, history, err);
+    return rf_record_save(rf_record(guest->node->root, RF_REC_REPLICATION, guest->asked->name), history, err);
 }
 
 int rf_history_ensure(const struct rf_node_guest *guest, rf_error **err)
@@ -101,13 +91,12 @@ bool rf_history_due(const json_t *history, unsigned interval, time_t now)
 
 json_t *rf_history_names(const rf_node_model *model)
 {
-    return rf_copy_names_in(model, HISTORIES);
+    return rf_copy_names_in(model, RF_STATE_DIR "/replication");
 }
 
 int rf_history_remove(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *path = history_path(model, name);
-    return rf_remove_file(path, err);
+    return rf_record_remove(rf_record(model->root, RF_REC_REPLICATION, name), err);
 }
 
 bool rf_history_has_sent(const struct rf_node_guest *guest, struct rf_lineage lineage)

@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/workers.h"
 #include "postinstall/restore/download.h"
 #include "postinstall/restore/isolated_domain.h"
@@ -22,7 +23,7 @@
 
 #include <string.h>
 
-enum { PAUSE_SECONDS = 5, SECRETS_MAX = 1 << 20 };
+enum { PAUSE_SECONDS = 5 };
 
 /* A guest booted from its backup. */
 struct copy {
@@ -98,7 +99,7 @@ static int boot(struct test *test, struct copy *copy, rf_error **err)
     const rf_node_model *model = copy->guest->node;
     rf_autofree char *kept = rf_sandbox_path(test->sandbox, copy->snapshot, "files/state/kept.json");
     copy->name = rf_format("%s.restore-test", copy->guest->asked->name);
-    copy->secrets = rf_json_load(kept, SECRETS_MAX, NULL);
+    copy->secrets = rf_record_load_from(RF_REC_KEPT_SECRETS, kept, NULL);
     rf_uuid(model->profile->node.id, copy->name, copy->uuid);
     rf_autoxml xmlDoc *domain = rf_isolated_domain(copy->guest, copy->name, copy->uuid, &test->network);
     if (install_firmware(test, copy, rf_xml_child(rf_xml_root(domain), "os"), err) < 0 ||

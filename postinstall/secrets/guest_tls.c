@@ -4,15 +4,13 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
 enum {
     DAYS = 825, /* what clients take at most (Apple's limit for private authorities); renewed when a third is left */
-    PEM_MAX = 65536,
 };
-
-#define FILE_NAME "certificate.pem"
 
 /* What a request points to. */
 struct names {
@@ -40,15 +38,12 @@ static void fill(const struct rf_node_guest *guest, struct names *names)
 
 char *rf_guest_certificate(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
-    char *text = NULL;
-    return rf_exists(path) && rf_read_file(path, PEM_MAX, &text, NULL, NULL) == 0 ? text : NULL;
+    return rf_record_text(rf_guest_record(guest, RF_REC_CERTIFICATE));
 }
 
 int rf_guest_certificate_keep(const struct rf_node_guest *guest, const char *certificate, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
-    return rf_write_file(path, certificate, strlen(certificate), 0600, err);
+    return rf_record_write(rf_guest_record(guest, RF_REC_CERTIFICATE), certificate, err);
 }
 
 bool rf_guest_certificate_good(const struct rf_node_guest *guest, const char *certificate)

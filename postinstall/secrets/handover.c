@@ -9,6 +9,7 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "base/tools/age.h"
+#include "postinstall/model/record.h"
 #include "postinstall/secrets/secret.h"
 
 #include <libgen.h>
@@ -73,7 +74,7 @@ static char *handover_path(const struct rf_node_guest *guest)
     char hex[RF_SHA256_HEX];
     struct stat generated;
     const char *name = guest->asked->name;
-    rf_autofree char *file = rf_guest_state_path(guest, RF_SECRET_FILE);
+    rf_autofree char *file = rf_record_path(rf_guest_record(guest, RF_REC_SECRETS));
     rf_autojson json_t *pending = rf_secret_pending(guest);
     rf_autofree char *keys = pending_keys(guest, pending);
     if (!rf_guest_settled(guest))

@@ -7,18 +7,16 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/secrets/guest_tls.h"
 
 #include <errno.h>
 #include <string.h>
 
-enum { SECRETS_MAX = 1 << 20, MACHINE_LENGTH = 32 };
+enum { MACHINE_LENGTH = 32 };
 
-#define PENDING RF_SECRET_FILE
 #define ROTATED "#"
-#define KEPT "kept.json"
-#define GENERATED "generated.json" /* the keys of all that were generated since the guest's disk was made */
 
 static struct rf_secret *add(struct rf_secret **list, size_t *count, char *key, char *title, unsigned length, bool keep)
 {
@@ -93,36 +91,24 @@ void rf_secrets_free(struct rf_secret *secrets, size_t count)
     free(secrets);
 }
 
-static json_t *load(const struct rf_node_guest *guest, const char *file)
-{
-    rf_autofree char *path = rf_guest_state_path(guest, file);
-    return rf_exists(path) ? rf_json_load(path, SECRETS_MAX, NULL) : NULL;
-}
-
-static int store(const struct rf_node_guest *guest, const char *file, const json_t *json, rf_error **err)
-{
-    rf_autofree char *path = rf_guest_state_path(guest, file);
-    rf_autosecret char *text = rf_json_text(json);
-    return rf_write_file(path, text, strlen(text), 0600, err);
-}
-
 json_t *rf_secret_pending(const struct rf_node_guest *guest)
 {
-    return load(guest, PENDING);
+    return rf_record_load(rf_guest_record(guest, RF_REC_SECRETS));
 }
 
 json_t *rf_secret_kept(const struct rf_node_guest *guest)
 {
-    return load(guest, KEPT);
+    return rf_record_load(rf_guest_record(guest, RF_REC_KEPT_SECRETS));
 }
 
 int rf_secret_keep(const struct rf_node_guest *guest, const char *key, const char *value, rf_error **err)
 {
     rf_autojson json_t *kept = rf_secret_kept(guest) ?: json_object();
     if (!value)
-        return json_object_del(kept, key) < 0 ? 0 : store(guest, KEPT, kept, err);
+        return json_object_del(kept, key) < 0 ? 0
+                                              : rf_record_save(rf_guest_record(guest, RF_REC_KEPT_SECRETS), kept, err);
     json_object_set_new(kept, key, json_string(value));
-    return store(guest, KEPT, kept, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_KEPT_SECRETS), kept, err);
 }
 
 json_t *rf_secret_load(const struct rf_node_guest *guest)
@@ -141,7 +127,7 @@ int rf_secret_handed_over(const struct rf_node_guest *guest, rf_error **err)
     rf_autojson json_t *pending = rf_secret_pending(guest);
     const char *key = rf_json_string(pending, RF_SECRET_TLS_KEY);
     rf_autojson json_t *rest = key ? json_pack("{s:s}", RF_SECRET_TLS_KEY, key) : NULL;
-    return rest ? store(guest, PENDING, rest, err) : 0;
+    return rest ? rf_record_save(rf_guest_record(guest, RF_REC_SECRETS), rest, err) : 0;
 }
 
 bool rf_secret_seeding(const struct rf_node_guest *guest)
@@ -152,8 +138,7 @@ bool rf_secret_seeding(const struct rf_node_guest *guest)
 
 int rf_secret_remove(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, PENDING);
-    return rf_remove_file(path, err);
+    return rf_record_remove(rf_guest_record(guest, RF_REC_SECRETS), err);
 }
 
 bool rf_secret_for_people(const struct rf_node_guest *guest)
@@ -228,7 +213,7 @@ static void add_account(json_t *accounts, const rf_recipe *recipe, const char *m
 
 json_t *rf_secret_accounts(const struct rf_node_guest *guest)
 {
-    rf_autojson json_t *generated = load(guest, GENERATED);
+    rf_autojson json_t *generated = rf_record_load(rf_guest_record(guest, RF_REC_GENERATED));
     json_t *accounts = json_object();
     size_t count;
     struct rf_secret *secrets = rf_secret_list(guest, &count);
@@ -245,7 +230,8 @@ static enum rf_probe secret_probe(struct rf_step_env *env, const void *arg, rf_e
     (void)env;
     (void)err;
     const struct rf_node_guest *guest = arg;
-    rf_autojson json_t *generated = load(guest, GENERATED), *pending = rf_secret_pending(guest);
+    rf_autojson json_t *generated = rf_record_load(rf_guest_record(guest, RF_REC_GENERATED)),
+                       *pending = rf_secret_pending(guest);
     bool done = !needs_tls(guest, pending);
     size_t count;
     struct rf_secret *secrets = rf_secret_list(guest, &count);
@@ -286,13 +272,13 @@ static int add_tls(const struct rf_node_guest *guest, json_t *pending, rf_error 
 
 int rf_secret_forget_member(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autojson json_t *generated = load(guest, GENERATED), *rest = json_array();
+    rf_autojson json_t *generated = rf_record_load(rf_guest_record(guest, RF_REC_GENERATED)), *rest = json_array();
     for (size_t i = 0; i < json_array_size(generated); i++) {
         const char *mark = json_string_value(json_array_get(generated, i));
         if (mark && !of_member(mark))
             json_array_append_new(rest, json_string(mark));
     }
-    return generated ? store(guest, GENERATED, rest, err) : 0;
+    return generated ? rf_record_save(rf_guest_record(guest, RF_REC_GENERATED), rest, err) : 0;
 }
 
 int rf_secret_mark_known(const struct rf_node_guest *guest, rf_error **err)
@@ -304,7 +290,7 @@ int rf_secret_mark_known(const struct rf_node_guest *guest, rf_error **err)
         if (!secrets[i].keep && !of_member(secrets[i].key) && !strstr(secrets[i].mark, ROTATED))
             json_array_append_new(generated, json_string(secrets[i].mark));
     rf_secrets_free(secrets, count);
-    return store(guest, GENERATED, generated, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_GENERATED), generated, err);
 }
 
 void rf_secret_kept_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_HEX])
@@ -328,12 +314,10 @@ static int secret_apply(struct rf_step_env *env, const void *arg, rf_error **err
 {
     (void)env;
     const struct rf_node_guest *guest = arg;
-    rf_autofree char *all = rf_node_path(guest->node, "%s", RF_STATE_GUESTS),
-                     *directory = rf_guest_state_path(guest, "");
     rf_autojson json_t *pending = or_new(rf_secret_pending(guest), json_object());
     rf_autojson json_t *kept = or_new(rf_secret_kept(guest), json_object());
-    rf_autojson json_t *marks = load(guest, GENERATED);
-    if (rf_make_dirs(all, 0700, err) < 0 || rf_make_dirs(directory, 0700, err) < 0 || add_tls(guest, pending, err) < 0)
+    rf_autojson json_t *marks = rf_record_load(rf_guest_record(guest, RF_REC_GENERATED));
+    if (add_tls(guest, pending, err) < 0)
         return -1;
     size_t count;
     struct rf_secret *secrets = rf_secret_list(guest, &count);
@@ -341,10 +325,10 @@ static int secret_apply(struct rf_step_env *env, const void *arg, rf_error **err
     for (size_t i = 0; i < count; i++)
         generate(&secrets[i], rf_guest_settled(guest), pending, kept, generated);
     rf_secrets_free(secrets, count);
-    if ((json_object_size(kept) && store(guest, KEPT, kept, err) < 0) ||
-        (json_object_size(pending) && store(guest, PENDING, pending, err) < 0))
+    if ((json_object_size(kept) && rf_record_save(rf_guest_record(guest, RF_REC_KEPT_SECRETS), kept, err) < 0) ||
+        (json_object_size(pending) && rf_record_save(rf_guest_record(guest, RF_REC_SECRETS), pending, err) < 0))
         return -1;
-    return store(guest, GENERATED, generated, err);
+    return rf_record_save(rf_guest_record(guest, RF_REC_GENERATED), generated, err);
 }
 
 const struct rf_step_ops rf_step_secret = {"secret", secret_probe, secret_apply, NULL};

@@ -10,7 +10,6 @@
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 
-#define RF_SECRET_FILE "secrets.json" /* in the guest's state: the pending ones; newer each time that some are added */
 #define RF_SECRET_TLS_KEY "tls_key"
 #define RF_SECRET_SERVICE "directory_service" /* password of the member's account in its directory */
 #define RF_SECRET_JOIN "directory_join"       /* one-time password of the member's computer account */

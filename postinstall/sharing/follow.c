@@ -16,6 +16,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/move_journal.h"
 #include "postinstall/model/operation_record.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
@@ -70,8 +71,9 @@ static int publish(const struct rf_node_guest *guest, rf_runner *runner, bool cl
 {
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name;
-    rf_autofree char *pool = rf_location_shared(model->root, name), *binding = rf_location_binding(model->root, name);
-    if (!model->cluster || (!pool && !rf_exists(binding) && !rf_cluster_guest_pool(model->cluster, name)))
+    rf_autofree char *pool = rf_location_shared(model->root, name);
+    if (!model->cluster || (!pool && !rf_record_exists(rf_record(model->root, RF_REC_BINDING, name)) &&
+                            !rf_cluster_guest_pool(model->cluster, name)))
         return 0;
     rf_autocluster rf_cluster *cluster = rf_cluster_load(model->root, err);
     if (!cluster || !rf_sharing_is_hosted(cluster, name) || has(cluster, name, "lost") ||
@@ -79,7 +81,9 @@ static int publish(const struct rf_node_guest *guest, rf_runner *runner, bool cl
         return cluster ? 0 : -1;
     rf_autofree char *boot = rf_node_image_path(model, name, 0);
     if (!pool && rf_image_reachable(boot))
-        return rf_remove_file(binding, err) < 0 ? -1 : announce(cluster, runner, name, NULL, err);
+        return rf_record_remove(rf_record(model->root, RF_REC_BINDING, name), err) < 0
+                   ? -1
+                   : announce(cluster, runner, name, NULL, err);
     if (!pool || !rf_guest_settled(guest) || !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
         return 0;
     const int listed = update_record(guest, pool, claimed, err);
@@ -133,9 +137,9 @@ int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf
 
 static bool is_changing(const struct rf_node_guest *guest)
 {
-    rf_autofree char *journal = rf_location_journal(guest->node->root, guest->asked->name);
     rf_autofree char *mover = rf_claim_holder(guest->node, guest->asked->name, RF_OP_MOVE);
-    return mover || rf_exists(journal) || rf_guest_restoring(guest) || !rf_guest_settled(guest);
+    return mover || rf_record_exists(rf_record(guest->node->root, RF_REC_POOL_MOVE, guest->asked->name)) ||
+           rf_guest_restoring(guest) || !rf_guest_settled(guest);
 }
 
 int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **err)
@@ -285,7 +289,7 @@ static int release_if_taken(const rf_node_model *model, const char *name, rf_err
 
 int rf_sharing_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
 {
-    rf_autofree char *pattern = rf_location_binding(model->root, "*");
+    rf_autofree char *pattern = rf_record_path(rf_record(model->root, RF_REC_BINDING, "*"));
     RF_CLEANUP(globfree) glob_t bound = {0};
     int result = 0;
     if (!model->cluster || model->cluster->state != RF_CLUSTER_MEMBER)

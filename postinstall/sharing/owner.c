@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/image_identity.h"
+#include "postinstall/model/record.h"
 #include "postinstall/storage/image.h"
 
 #include <errno.h>
@@ -106,13 +107,12 @@ static int store(const json_t *pool, const char *guest, json_t *images, rf_error
 
 char *rf_owner_binding(const char *guest)
 {
-    rf_autofree char *path = rf_location_binding("", guest);
-    return rf_read_line(path);
+    return rf_record_line(rf_record("", RF_REC_BINDING, guest));
 }
 
 static int bind_to(const char *pool, const char *guest, rf_error **err)
 {
-    rf_autofree char *path = rf_location_binding("", guest);
+    rf_autofree char *path = rf_record_path(rf_record("", RF_REC_BINDING, guest));
     return rf_make_dirs(RF_STATE_LOCATIONS, 0700, err) < 0 ? -1 : rf_config_file_set("", path, pool, 0600, err);
 }
 
@@ -239,10 +239,7 @@ int rf_owner_await_free(const char *name, const char *guest, rf_error **err)
 
 int rf_owner_lock(const char *guest, struct rf_lock *ret_lock, rf_error **err)
 {
-    rf_autofree char *path = rf_format(RF_POOL_RUN_DIR "/%s.owner.lock", guest);
-    return rf_make_dirs(RF_POOL_RUN_DIR, 0755, err) < 0
-               ? -1
-               : rf_lock_take(path, "richtfest", NULL, NULL, ret_lock, NULL, err);
+    return rf_record_lock(rf_record("", RF_LOCK_OWNER, guest), "richtfest", ret_lock, err);
 }
 
 static int detach(const char *name, const char *guest, rf_error **err)

@@ -6,6 +6,7 @@
 #include "base/core/lock.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/model/record.h"
 #include "postinstall/model/support.h"
 #include "postinstall/update/stale.h"
 #include "postinstall/update/turn.h"
@@ -13,7 +14,6 @@
 #include <string.h>
 
 enum {
-    FILE_MAX = 1 << 20,
     OVERDUE_SECONDS = 3 * 24 * 3600,
     DEFERRED_SECONDS = 8 * 24 * 3600, /* a weekly window has passed by then */
     TURN_SECONDS = 3600,
@@ -22,15 +22,13 @@ enum {
 
 json_t *rf_update_record(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" RF_UPDATE_RECORD, root);
-    rf_autojson json_t *record = rf_json_load(path, FILE_MAX, NULL);
+    rf_autojson json_t *record = rf_record_load(rf_record(root, RF_REC_UPDATE, NULL));
     return json_is_object(record) ? json_incref(record) : json_object();
 }
 
 int rf_update_record_save(const char *root, const json_t *record, rf_error **err)
 {
-    rf_autofree char *text = rf_json_text(record);
-    return rf_config_file_set(root, RF_UPDATE_RECORD, text, 0600, err);
+    return rf_record_save(rf_record(root, RF_REC_UPDATE, NULL), record, err);
 }
 
 bool rf_update_rolled_back(const char *root, unsigned running)

@@ -8,7 +8,7 @@
 #include <time.h>
 
 /*
- * Times are seconds since 1970.
+ * The keys of RF_REC_UPDATE. Times are seconds since 1970.
  *   since                 the first automatic check
  *   attempted, succeeded  the last runs
  *   error, postponed      why the last run failed, or has to wait
@@ -22,7 +22,6 @@
  *   unfinished            the boot environment whose update has begun but not succeeded
  *   reboot_since          since when a reboot is required
  */
-#define RF_UPDATE_RECORD RF_STATE_DIR "/update.json"
 
 /* Holds the running boot environment's number while its snapshot is taken, and so remains in the snapshot. Not in
  * RF_CONFIG_DIR, which is a separate volume on encrypted nodes. */

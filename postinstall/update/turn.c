@@ -3,17 +3,17 @@
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/record.h"
 
 #include <sys/stat.h>
 
 #define DETAILS "turn"
 
-enum { FILE_MAX = 1 << 20 };
-
 json_t *rf_turn_held(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" RF_UPDATE_TURN, root);
-    return rf_exists(path) ? rf_json_load(path, FILE_MAX, NULL) ?: json_object() : NULL;
+    return rf_record_exists(rf_record(root, RF_REC_UPDATE_TURN, NULL))
+               ? rf_record_load(rf_record(root, RF_REC_UPDATE_TURN, NULL)) ?: json_object()
+               : NULL;
 }
 
 const json_t *rf_turn_detail(const json_t *note, const char *key)
@@ -24,7 +24,7 @@ const json_t *rf_turn_detail(const json_t *note, const char *key)
 /* A note without details was written once, when the turn was taken. */
 json_t *rf_turn_status(const char *root)
 {
-    rf_autofree char *path = rf_format("%s" RF_UPDATE_TURN, root);
+    rf_autofree char *path = rf_record_path(rf_record(root, RF_REC_UPDATE_TURN, NULL));
     rf_autojson json_t *note = rf_turn_held(root);
     struct stat file;
     if (!note || stat(path, &file) < 0)
@@ -41,13 +41,12 @@ int rf_turn_record(const char *root, const char *key, json_t *value, rf_error **
         return 0;
     json_object_set(details, key, owned);
     json_object_set(note, DETAILS, details);
-    rf_autofree char *text = rf_json_text(note);
-    return rf_config_file_set(root, RF_UPDATE_TURN, text, 0600, err);
+    return rf_record_save(rf_record(root, RF_REC_UPDATE_TURN, NULL), note, err);
 }
 
 int rf_turn_release(const char *root, rf_error **err)
 {
-    return rf_config_file_set(root, RF_UPDATE_TURN, NULL, 0, err);
+    return rf_record_remove(rf_record(root, RF_REC_UPDATE_TURN, NULL), err);
 }
 
 int rf_turn_judge(const json_t *answers, rf_error **err)
@@ -77,8 +76,7 @@ int rf_turn_require_free(const rf_cluster *cluster, rf_runner *runner, const cha
 int rf_turn_take(const rf_cluster *cluster, rf_runner *runner, const json_t *note, rf_error **err)
 {
     rf_autojson json_t *earlier = rf_turn_held(cluster->root);
-    rf_autofree char *text = rf_json_text(note);
-    if (!earlier && rf_config_file_set(cluster->root, RF_UPDATE_TURN, text, 0600, err) < 0)
+    if (!earlier && rf_record_save(rf_record(cluster->root, RF_REC_UPDATE_TURN, NULL), note, err) < 0)
         return -1;
     rf_autojson json_t *answers = rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = "update-turn"});
     if (rf_turn_judge(answers, err) == 0)

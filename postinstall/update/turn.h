@@ -8,8 +8,6 @@
 
 #include "postinstall/cluster/rpc.h"
 
-#define RF_UPDATE_TURN RF_STATE_DIR "/update-turn.json"
-
 /* Takes the turn, storing `note` (an object) with it. RF_BAD_MACHINE if a member has it or does not answer. */
 int rf_turn_take(const rf_cluster *cluster, rf_runner *runner, const json_t *note, rf_error **err);
 

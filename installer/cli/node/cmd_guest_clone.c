@@ -11,6 +11,7 @@
 #include "postinstall/model/directories.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/record.h"
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_import.h"
 #include "postinstall/operations/trial.h"
@@ -128,7 +129,7 @@ static int clone_guest(const char *from, const char *to, rf_error **err)
         return -1;
     if (!rf_guest_settled(source))
         return rf_fail(err, RF_FAILED, "%s has no system to copy yet", from);
-    const int taken = rf_make_dirs(RF_RUN_DIR, 0700, err) < 0 ? -1 : rf_lock_try(RF_CLONE_LOCK, WHAT, &lock, err);
+    const int taken = rf_record_try_lock(rf_record("", RF_LOCK_CLONE, NULL), WHAT, &lock, err);
     if (taken <= 0)
         return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another clone is being made; wait until it has finished");
     if (rf_remove_tree(RF_CLONE_DIR, err) < 0 || rf_make_dirs(RF_CLONE_DIR, 0711, err) < 0)

@@ -4,6 +4,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/cli/workstation/manual.h"
 #include "postinstall/catalog/recipe.h"
+#include "postinstall/model/record.h"
 
 #include <string.h>
 
@@ -19,7 +20,10 @@ static char *schema(void)
 static const struct {
     const char *name;
     char *(*text)(void);
-} pages[] = {{"profile", rf_profile_reference}, {"profile-schema", schema}, {"commands", rf_command_reference}};
+} pages[] = {{"profile", rf_profile_reference},
+             {"profile-schema", schema},
+             {"commands", rf_command_reference},
+             {"files", rf_record_reference}};
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
@@ -34,13 +38,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         fputs(text, stdout);
         return RF_OK;
     }
-    return rf_say_usage(self, "expected profile, profile-schema or commands");
+    return rf_say_usage(self, "expected profile, profile-schema, commands or files");
 }
 
 const struct rf_subcommand rf_cmd_docs = {
     .name = "docs",
-    .usage = "profile|profile-schema|commands",
-    .summary = "print the profile reference, its JSON Schema, or the command reference",
+    .usage = "profile|profile-schema|commands|files",
+    .summary = "print the profile reference, its JSON Schema, the command reference, or the list of stored records",
     .hidden = true,
     .run = run,
 };

@@ -50,7 +50,7 @@ static void a_guest_that_is_never_reconfigured_keeps_former_keys(void **state)
     fixture.profile->node.admins[0].name = rf_strdup("successor");
     assert_true(reports(&fixture, "keys", former));
     assert_int_equal(rf_step_untold.apply(&fixture.env, &fixture.model->guests[0], NULL), 0);
-    assert_true(reports(&fixture, "keys", former) && reports(&fixture, "keys", RF_FORMER_ADMINS_FILE));
+    assert_true(reports(&fixture, "keys", former) && reports(&fixture, "keys", "former-admins.json"));
     fixture_close(&fixture);
 }
 

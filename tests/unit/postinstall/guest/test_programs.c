@@ -62,11 +62,11 @@ static void a_guest_of_before_gets_them(void **state)
     (void)state;
     struct fixture fixture;
     const struct rf_node_guest *guest = open_made(&fixture);
-    rf_autofree char *path = rf_guest_state_path(guest, RF_CONFIGURED_FILE);
+    rf_autofree char *path = rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "configured.json");
     rf_autojson json_t *known = rf_json_load(path, 4096, NULL);
     json_object_del(known, "programs");
     rf_autofree char *text = rf_json_text(known);
-    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_CONFIGURED_FILE, text, 0600);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/configured.json", text, 0600);
     assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     fixture_close(&fixture);
 }
@@ -164,7 +164,7 @@ static void where_the_former_ones_fail_too_nothing_is_held_against_the_newer(voi
     assert_error_has(
         error,
         "; the retry with the previous programs also failed: /usr/lib/richtfest/configure in the guest: status 2");
-    rf_autofree char *refused = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/" RF_REFUSED_FILE);
+    rf_autofree char *refused = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/refused.json");
     assert_null(refused);
     rf_agent_free(&fake.agent);
     fixture_close(&fixture);

@@ -110,13 +110,13 @@ static void a_change_repeats_the_logins_that_depend_on_it(void **state)
         {"/run/libvirt/qemu/crm.pid", 2},
         {"/run/libvirt/qemu/dc1.pid", 2},
         {console + strlen(box->fixture.model->root), 2},
-        {RF_STATE_GUESTS "/crm/" RF_CONFIGURED_FILE, 2},
-        {RF_STATE_GUESTS "/crm/" RF_CONFIGURED_FILE, 2}, /* with the same content */
+        {RF_STATE_GUESTS "/crm/configured.json", 2},
+        {RF_STATE_GUESTS "/crm/configured.json", 2}, /* with the same content */
         {RF_STATE_GUESTS "/crm/born", 2},
         {RF_STATE_GUESTS "/crm/certificate.pem", 2},
-        {RF_STATE_GUESTS "/dc1/" RF_CONFIGURED_FILE, 2},
+        {RF_STATE_GUESTS "/dc1/configured.json", 2},
         {RF_PROXY_FILE, 1},
-        {RF_STATE_GUESTS "/other/" RF_CONFIGURED_FILE, 0},
+        {RF_STATE_GUESTS "/other/configured.json", 0},
     };
     for (size_t i = 0; i < RF_COUNT(changes); i++) {
         fixture_write(&box->fixture, changes[i].path, "{}", 0600);

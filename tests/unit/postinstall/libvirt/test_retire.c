@@ -64,7 +64,7 @@ static void that_it_was_the_node_is_known(void **state)
     fixture_open_with(&fixture, ONE, NULL, rf_runner_dry());
     const struct rf_node_retired retired = {fixture.model, (char *)"dc1"};
     const struct rf_node_guest *guest = &fixture.model->guests[0];
-    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE);
+    rf_autofree char *mark = rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "retired");
     rf_autodomain virDomainPtr domain = define(rf_libvirt_connect(fixture.model->libvirt, NULL), "dc1");
     assert_int_equal(virDomainCreate(domain), 0);
     assert_int_equal(rf_step_retire.apply(&fixture.env, &retired, NULL), 0);
@@ -110,7 +110,8 @@ static virDomainPtr open_shutting_down(struct fixture *fixture)
 
 static void close_running(struct fixture *fixture, virDomainPtr domain)
 {
-    rf_autofree char *mark = rf_guest_state_path(&fixture->model->guests[0], RF_RETIRED_FILE);
+    rf_autofree char *mark = rf_node_path(fixture->model->guests[0].node, RF_STATE_GUESTS "/%s/%s",
+                                          fixture->model->guests[0].asked->name, "retired");
     assert_int_equal(virDomainIsActive(domain), 1);
     assert_int_equal(rf_step_start.probe(&fixture->env, &fixture->model->guests[0], NULL), RF_PROBE_DONE);
     assert_false(rf_exists(mark)); /* the service would start it again after a person has shut it down */
@@ -150,7 +151,7 @@ static void one_that_did_not_heed_the_call_runs_on(void **state)
     struct fixture fixture;
     rf_autodomain virDomainPtr domain = open_shutting_down(&fixture);
     const struct rf_node_guest *guest = &fixture.model->guests[0];
-    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE);
+    rf_autofree char *mark = rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "retired");
     const struct timespec long_ago[2] = {0};
     assert_int_equal(utimensat(AT_FDCWD, mark, long_ago, 0), 0);
     const double before = rf_now();

@@ -111,16 +111,16 @@ static void a_shared_record_counts_and_only_its_writer_has_the_progress(void **s
 {
     OPEN(fixture);
 #define RESTORE "{\"format\": 1, \"operation\": \"restore\", \"shared\": true, "
-    rf_autofree char *shared = rf_format("%s" RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, fixture.root);
-    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, RESTORE "\"since\": 1}", 0600);
+    rf_autofree char *shared = rf_format("%s" RF_STATE_GUESTS "/dc1/operation.json", fixture.root);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/operation.json", RESTORE "\"since\": 1}", 0600);
     assert_row(&fixture, rf_operations[RF_OP_RESTORE].interrupted);
     fixture_write(&fixture, RF_OPERATIONS_DIR "/dc1.json", RESTORE "\"since\": 1, \"next\": 7}", 0600);
     assert_int_equal(next_of(&fixture), 7);
-    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, RESTORE "\"since\": 2}", 0600);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/operation.json", RESTORE "\"since\": 2}", 0600);
     assert_int_equal(next_of(&fixture), 0);
     assert_int_equal(unlink(shared), 0);
     assert_int_equal(next_of(&fixture), -1);
-    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, RESTORE "\"since\": 1}", 0600);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/operation.json", RESTORE "\"since\": 1}", 0600);
     assert_int_equal(rf_operation_unshare(fixture.model, "dc1", NULL), 0);
     assert_false(rf_exists(shared));
     assert_int_equal(next_of(&fixture), 7);

@@ -94,11 +94,11 @@ static void it_is_kept_when_the_guest_is_defined(void **state)
     assert_false(rf_guest_address_kept(guest));
     rf_step_domain.apply(&fixture.env, guest, NULL); /* the mock takes no definition of ours */
     assert_true(rf_guest_address_kept(guest));
-    fixture_write(&fixture, RF_STATE_GUESTS "/broken/" RF_ADDRESS_FILE, "no address\n", 0600);
+    fixture_write(&fixture, RF_STATE_GUESTS "/broken/address", "no address\n", 0600);
     rf_autojson json_t *facts = rf_node_facts(&options);
     rf_autofree char *known = json_dumps(json_object_get(facts, "addresses"), 0);
     assert_string_equal(known, "{\"dc2\": \"10.20.0.11\"}");
-    fixture_write(&fixture, RF_STATE_GUESTS "/dc2/" RF_ADDRESS_FILE, "10.20.0.99\n", 0600);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc2/address", "10.20.0.99\n", 0600);
     assert_false(rf_guest_address_kept(guest));
     fixture_close(&fixture);
 }

@@ -71,7 +71,7 @@ static void status_follows_the_node(void **state)
     assert_int_equal(rf_step_network.apply(&fixture.env, fixture.model, NULL), 0);
     const bool defined = rf_step_domain.apply(&fixture.env, guest, NULL) == 0; /* not on every release */
     fixture_write(&fixture, RF_STATE_HANDOVER "/dc1.age", "x", 0600);
-    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_REFUSED_FILE, "{\"programs\": \"1\", \"words\": \"no module\"}",
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/refused.json", "{\"programs\": \"1\", \"words\": \"no module\"}",
                   0600);
     rf_autojson json_t *after = status_of(&fixture);
     assert_true(flag(after, "network", "active"));

@@ -254,10 +254,10 @@ static void one_that_left_the_profile_comes_back_too(void **state)
     fixture_open(&fixture, NULL, rf_runner_dry());
     rf_autodomain virDomainPtr domain = define(&fixture, "old");
     fixture_write(&fixture, RF_STATE_GUESTS "/old/settled.json", "{}\n", 0600);
-    fixture_write(&fixture, RF_STATE_GUESTS "/old/" RF_CONFIGURED_FILE, "{}\n", 0600);
+    fixture_write(&fixture, RF_STATE_GUESTS "/old/configured.json", "{}\n", 0600);
     assert_int_equal(rf_snapshot_take(domain, "s", NULL, NULL, NULL), 0);
     rf_autofree char *words = bring_back(&fixture, "old", 0);
-    rf_autofree char *known = fixture_read(&fixture, RF_STATE_GUESTS "/old/" RF_CONFIGURED_FILE);
+    rf_autofree char *known = fixture_read(&fixture, RF_STATE_GUESTS "/old/configured.json");
     assert_null(known);
     finish(&fixture, domain);
 }
@@ -279,11 +279,11 @@ static void what_nobody_tells_it_is_a_persons_again(void **state)
     fixture_write(&fixture, RF_STATE_GUESTS "/web/settled.json", "{}\n", 0600);
     touch(&fixture, RF_STATE_GUESTS "/web/settled.json", 1);
     assert_int_equal(rf_step_untold.apply(&fixture.env, &fixture.model->guests[0], NULL), 0);
-    touch(&fixture, RF_STATE_GUESTS "/web/" RF_UNTOLD_FILE, 1);
+    touch(&fixture, RF_STATE_GUESTS "/web/untold.json", 1);
     assert_int_equal(rf_snapshot_take(domain, "s", NULL, NULL, NULL), 0);
     rf_autofree char *nothing = bring_back(&fixture, "web", 0);
     assert_string_equal(nothing, "");
-    touch(&fixture, RF_STATE_GUESTS "/web/" RF_UNTOLD_FILE, time(NULL) + 1000);
+    touch(&fixture, RF_STATE_GUESTS "/web/untold.json", time(NULL) + 1000);
     rf_autofree char *words = bring_back(&fixture, "web", 0);
     assert_string_equal(words, "profile changes made since the snapshot are not applied to this guest; repeat them "
                                "manually: admins removed from node.admins since then can log in again\n");

@@ -69,9 +69,9 @@ static void who_comes_back_gets_the_new_password(void **state)
     fixture_open_with(&fixture, fixture_company, NULL, rf_runner_dry());
     const struct rf_node_guest *guest = &fixture.model->guests[0];
     fixture_write(&fixture, RF_STATE_GUESTS "/dc1/settled.json", "{}\n", 0600);
-    rf_autofree char *secrets = rf_format("%s" RF_STATE_GUESTS "/dc1/" RF_SECRET_FILE, fixture.root);
+    rf_autofree char *secrets = rf_format("%s" RF_STATE_GUESTS "/dc1/secrets.json", fixture.root);
     for (int i = 0; i < 2; i++) {
-        fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_SECRET_FILE, "{\"user.anna\": \"" PASSWORD "\"}\n", 0600);
+        fixture_write(&fixture, RF_STATE_GUESTS "/dc1/secrets.json", "{\"user.anna\": \"" PASSWORD "\"}\n", 0600);
         /* a second later: the kernel's clock for files moves on every 4 ms only, and nobody leaves and comes back within that */
         const struct timespec times[] = {{.tv_sec = 1 + i}, {.tv_sec = 1 + i}};
         assert_int_equal(utimensat(AT_FDCWD, secrets, times, 0), 0);

@@ -9,7 +9,7 @@
 
 static unsigned mode_of(const struct rf_node_guest *guest, const char *file)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, file);
+    rf_autofree char *path = rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, file);
     return unit_mode(path);
 }
 
@@ -111,7 +111,8 @@ static void a_member_gets_a_new_one_time_password(void **state)
     struct fixture fixture;
     open_company(&fixture);
     const struct rf_node_guest *dc1 = &fixture.model->guests[0], *crm = &fixture.model->guests[1];
-    rf_autofree char *directory = rf_guest_state_path(dc1, ""), *member = rf_guest_state_path(crm, "");
+    rf_autofree char *directory = rf_node_path(dc1->node, RF_STATE_GUESTS "/%s/%s", dc1->asked->name, ""),
+                     *member = rf_node_path(crm->node, RF_STATE_GUESTS "/%s/%s", crm->asked->name, "");
     assert_int_equal(rf_make_dirs(directory, 0700, NULL), 0);
     assert_int_equal(rf_make_dirs(member, 0700, NULL), 0);
     assert_int_equal(rf_secret_mark_known(dc1, NULL), 0);
@@ -147,7 +148,7 @@ static void they_are_gone_for_good(void **state)
     assert_null(left);
     assert_null(rf_secret_pending(guest));
     assert_int_equal(rf_secret_remove(guest, NULL), 0); /* absent is fine */
-    rf_autofree char *path = rf_guest_state_path(guest, "secrets.json");
+    rf_autofree char *path = rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "secrets.json");
     assert_int_equal(rf_make_dirs(path, 0700, NULL), 0); /* what can't be removed is said */
     assert_int_equal(rf_secret_remove(guest, &error), -1);
     assert_error_has(error, "secrets.json");
@@ -309,13 +310,15 @@ static void leftovers_of_a_kill_are_used(void **state)
     const struct rf_node_guest *guest = &fixture.model->guests[0];
     assert_int_equal(rf_step_secret.apply(&fixture.env, guest, NULL), 0);
     rf_autojson json_t *first = rf_secret_load(guest);
-    rf_autofree char *generated = rf_guest_state_path(guest, "generated.json");
+    rf_autofree char *generated =
+        rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "generated.json");
     assert_int_equal(unlink(generated), 0); /* killed before the last file */
     assert_int_equal(rf_step_secret.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     assert_int_equal(rf_step_secret.apply(&fixture.env, guest, NULL), 0);
     rf_autojson json_t *again = rf_secret_load(guest);
     assert_true(json_equal(first, again));
-    rf_autofree char *certificate = rf_guest_state_path(guest, "certificate.pem");
+    rf_autofree char *certificate =
+        rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "certificate.pem");
     assert_int_equal(unlink(certificate), 0);
     assert_int_equal(rf_step_secret.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     assert_int_equal(rf_step_secret.apply(&fixture.env, guest, NULL), 0);

@@ -56,7 +56,9 @@ static void a_turn_that_is_kept_for_an_hour_is_a_problem(void **state)
     assert_int_equal(rf_turn_record(unit_scratch(), "waiting", json_string("no turn"), NULL), 0);
     assert_problem(NULL, now + DAY, "");
     /* As release cb1405d8 writes it. */
-    assert_int_equal(rf_config_file_set(unit_scratch(), RF_UPDATE_TURN, "{\"watch/crm\": \"down\"}", 0600, NULL), 0);
+    assert_int_equal(
+        rf_config_file_set(unit_scratch(), RF_STATE_DIR "/update-turn.json", "{\"watch/crm\": \"down\"}", 0600, NULL),
+        0);
     assert_problem(NULL, now, "");
     assert_problem(NULL, now + 2 * HOUR, "update/turn");
     assert_int_equal(rf_turn_record(unit_scratch(), "waiting", json_string("resynchronizing"), NULL), 0);
