@@ -397,7 +397,7 @@ static void add_share(rf_plan *plan, const struct rf_node_guest *guest)
     rf_autofree char *title = rf_sharing_check_pool(guest, NULL) < 0
                                   ? rf_format("Check the pool of %s", name)
                                   : rf_format("Let the other members take over %s from its shared pool", name);
-    const bool done = pool ? rf_cluster_guest_pool(guest->node->cluster, name) != NULL : rf_guest_settled(guest);
+    const bool done = pool ? rf_cluster_entry(guest->node->cluster, name).pool != NULL : rf_guest_settled(guest);
     if (pool || rf_profile_guest_shared(guest->node->profile, guest->asked))
         add_step(plan, &rf_step_share, guest, done && rf_sharing_require_together(guest, NULL) == 0, title);
 }

@@ -187,7 +187,7 @@ static json_t *guest_json(const rf_profile *profile, const rf_cluster *cluster, 
     const json_t *entry = rf_cluster_guest(cluster, guest->name);
     const char *host = actual_host(answers, guest->name, rf_cluster_host(cluster, profile, guest, false));
     const json_t *report = reported_by(answers, host, guest->name);
-    const char *state = rf_json_true(entry, "lost")        ? "lost"
+    const char *state = rf_guest_entry_of(entry).lost      ? "lost"
                         : report                           ? text_of(report, "state")
                         : rf_cluster_member(cluster, host) ? "unknown"
                                                            : "not defined";
@@ -195,7 +195,7 @@ static json_t *guest_json(const rf_profile *profile, const rf_cluster *cluster, 
                      host, "state", state, "address", rf_json_string(entry, "address"), "healthy",
                      rf_json_true(report, "healthy"), "ha",
                      protection_of(answers, report, cluster->self->id, guest->name), "move",
-                     json_object_get(entry, "move"), "waiting", json_object_get(report, "waiting"));
+                     rf_guest_entry_of(entry).move, "waiting", json_object_get(report, "waiting"));
 }
 
 /* "node n2, guest crm"; NULL if all is well. A node that has yet to join is no fault. */

@@ -8,6 +8,7 @@
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/storage/image.h"
 
 static char *mark_path(const struct rf_node_guest *guest)
@@ -61,10 +62,12 @@ static bool was_deleted_here(const struct rf_node_guest *guest)
 /* A repository that cannot be opened does not keep the guest from being created: its first backup checks again. */
 static int check_creation(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *disk = rf_guest_disk_path(guest), *password = rf_backup_keys_path(guest->node, "password");
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *password = rf_backup_keys_path(guest->node, "password");
     rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
     rf_autoerror rf_error *why = NULL;
-    if (rf_pool_may_hang(disk) || rf_exists(disk) || !rf_exists(password) || was_deleted_here(guest))
+    if (rf_pool_may_hang(disks.items[0].path) || rf_exists(disks.items[0].path) || !rf_exists(password) ||
+        was_deleted_here(guest))
         return 0;
     if (rf_backup_open(&backup, RF_BACKUP_READ, &why) == 0)
         return rf_conflict_refuse(&backup, guest, err);

@@ -19,6 +19,7 @@
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/network/proxy.h"
 #include "postinstall/sharing/owner.h"
@@ -259,9 +260,10 @@ static int hold_start(struct run *run, rf_error **err)
 static json_t *usable_bitmaps(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autojson json_t *common = NULL;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *disk = rf_guest_disk_at(guest, i);
-        rf_autojson json_t *own = rf_backup_bitmaps(runner, guest->node->libvirt, guest->asked->name, disk, err);
+        rf_autojson json_t *own =
+            rf_backup_bitmaps(runner, guest->node->libvirt, guest->asked->name, disks.items[i].path, err);
         const char *name;
         json_t *usable;
         if (!own)
@@ -279,11 +281,11 @@ static json_t *usable_bitmaps(rf_runner *runner, const struct rf_node_guest *gue
 
 static int keep_bitmap(rf_runner *runner, const struct rf_node_guest *guest, const char *keep, rf_error **err)
 {
-    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *disk = rf_guest_disk_at(guest, i);
-        if (rf_backup_bitmaps_keep(runner, guest->node->libvirt, guest->asked->name, disk, keep, err) < 0)
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++)
+        if (rf_backup_bitmaps_keep(runner, guest->node->libvirt, guest->asked->name, disks.items[i].path, keep, err) <
+            0)
             return -1;
-    }
     return 0;
 }
 

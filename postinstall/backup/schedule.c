@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
@@ -52,11 +53,12 @@ struct rf_job *rf_backup_jobs(const rf_node_model *model, size_t *ret_count)
 static uint64_t weight(const struct rf_job *job)
 {
     uint64_t bytes = 0;
-    for (size_t i = 0; job->guest && i < rf_guest_disk_count(job->guest); i++) {
-        rf_autofree char *disk = rf_guest_disk_at(job->guest, i);
-        bytes +=
-            rf_guest_placement(job->guest) == RF_GUEST_HA ? rf_guest_disk_bytes(job->guest, i) : rf_pool_taken_by(disk);
-    }
+    if (!job->guest)
+        return 0;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(job->guest);
+    for (size_t i = 0; i < disks.count; i++)
+        bytes += rf_guest_placement(job->guest) == RF_GUEST_HA ? rf_guest_disk_bytes(job->guest, i)
+                                                               : rf_pool_taken_by(disks.items[i].path);
     return bytes;
 }
 

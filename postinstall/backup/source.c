@@ -149,10 +149,12 @@ static int clone_disk(const struct rf_node_guest *guest, const char *disk)
 
 static int add_bitmap(struct rf_step_env *env, const struct rf_backup_source *source, size_t index, rf_error **err)
 {
-    rf_autofree char *disk = rf_guest_disk_at(source->guest, index);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(source->guest);
     if (!source->bitmap)
         return 0;
-    return rf_run_argv(env->runner, RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", disk, source->bitmap), err);
+    return rf_run_argv(env->runner,
+                       RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", disks.items[index].path, source->bitmap),
+                       err);
 }
 
 static int serve(struct rf_backup_source *source, size_t index, const char *image, const char *base, rf_error **err)
@@ -169,12 +171,13 @@ static int serve(struct rf_backup_source *source, size_t index, const char *imag
 /* If the guest starts between two disks, QEMU's lock on the next one fails the backup. */
 static int open_images(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(source->guest);
     for (size_t i = 0; i < rf_guest_disk_count(source->guest); i++) {
         if (add_bitmap(env, source, i, err) < 0)
             return -1;
-        rf_autofree char *disk = rf_guest_disk_at(source->guest, i);
-        rf_autofd int clone = clone_disk(source->guest, disk);
-        rf_autofree char *image = clone < 0 ? rf_strdup(disk) : rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
+        rf_autofd int clone = clone_disk(source->guest, disks.items[i].path);
+        rf_autofree char *image =
+            clone < 0 ? rf_strdup(disks.items[i].path) : rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
         if (serve(source, i, image, socket, err) < 0)
             return -1;
     }

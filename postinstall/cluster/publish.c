@@ -47,7 +47,7 @@ static void add_guests(const rf_node_model *model, json_t *patch)
     json_t *entry;
     json_object_foreach(json_object_get(model->cluster->shared, "guests"), name, entry)
     {
-        if (!rf_node_guest_named(model, name) && !rf_cluster_member(model->cluster, rf_json_string(entry, "node")))
+        if (!rf_node_guest_named(model, name) && !rf_cluster_member(model->cluster, rf_guest_entry_of(entry).host))
             merge(patch, json_pack("{s:{s:n}}", "guests", name));
     }
     for (size_t i = 0; i < model->guests_count; i++) {

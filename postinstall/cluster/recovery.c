@@ -29,7 +29,7 @@ json_t *rf_recovery_record(const char *state)
     json_object_foreach(json_object_get(bundle, "guests"), name, entry)
     {
         json_object_set_new(guests, name,
-                            json_pack("{s:s*,s:s*}", "node", rf_json_string(entry, "node"), "address",
+                            json_pack("{s:s*,s:s*}", "node", rf_guest_entry_of(entry).host, "address",
                                       rf_json_string(entry, "address")));
     }
     return json_pack("{s:o,s:o,s:{s:O*,s:O*},s:O*,s:s*}", "members", members, "guests", guests, "settings",
@@ -47,7 +47,7 @@ char *rf_recovery_hosted(const rf_cluster *cluster)
     char *hosted = rf_strdup("");
     json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
     {
-        if (rf_cluster_member(cluster, rf_json_string(entry, "node")) == cluster->self)
+        if (rf_cluster_member(cluster, rf_guest_entry_of(entry).host) == cluster->self)
             rf_append(&hosted, "%s%s", *hosted ? " " : "", name);
     }
     return hosted;

@@ -132,7 +132,7 @@ int rf_cluster_report_found(const rf_cluster *cluster, rf_runner *runner, const 
 
 int rf_cluster_forget_guest(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err)
 {
-    const char *former = rf_json_string(rf_cluster_guest(cluster, name), "stale");
+    const char *former = rf_cluster_entry(cluster, name).former;
     rf_autojson json_t *patch = json_pack("{s:{s:n}}", "guests", name);
     if (former) /* it may still be running the guest */
         json_object_set_new(patch, "settings", json_pack("{s:{s:s}}", RF_CLUSTER_STALE, name, former));
@@ -149,7 +149,7 @@ int rf_cluster_refuse_stale(const rf_cluster *cluster, const json_t *answers, rf
         return 0;
     json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
     {
-        const char *standby = rf_json_string(entry, "standby"), *host = rf_json_string(entry, "node");
+        const char *standby = rf_guest_entry_of(entry).standby, *host = rf_guest_entry_of(entry).host;
         if (host && strcmp(host, cluster->self->id) == 0 && rf_cluster_member(cluster, standby) &&
             strcmp(standby, host) != 0 && !rf_rpc_result(answers, standby))
             return rf_fail(err, RF_BAD_MACHINE,

@@ -9,6 +9,7 @@
 #include "base/core/paths.h"
 #include "base/http/fetch.h"
 #include "postinstall/guest/artefact_file.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/storage/image.h"
 
 #include <string.h>
@@ -104,10 +105,11 @@ static char *note_path(const struct rf_node_guest *guest)
 
 bool rf_artefact_ready(const struct rf_node_guest *guest)
 {
-    rf_autofree char *disk = rf_guest_disk_path(guest), *drive = rf_guest_artefacts_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *drive = rf_guest_artefacts_path(guest);
     rf_autofree char *path = note_path(guest), *noted = rf_read_line(path);
     char wanted[RF_SHA256_HEX];
-    if (rf_guest_settled(guest) && (rf_pool_may_hang(disk) || rf_exists(disk)))
+    if (rf_guest_settled(guest) && (rf_pool_may_hang(disks.items[0].path) || rf_exists(disks.items[0].path)))
         return true;
     wanted_digest(guest, wanted);
     return rf_exists(drive) && noted && strcmp(noted, wanted) == 0;

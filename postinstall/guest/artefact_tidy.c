@@ -6,6 +6,7 @@
 #include "base/core/paths.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/artefact_file.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/storage/image.h"
 
 #include <string.h>
@@ -21,8 +22,8 @@ int rf_artefact_drop_drive(const struct rf_node_guest *guest, rf_error **err)
 /* One whose drive is written may lose it before its first boot has come to its end. */
 static bool has_come_up(const struct rf_node_guest *guest)
 {
-    rf_autofree char *disk = rf_guest_disk_path(guest);
-    return rf_guest_settled(guest) && rf_image_reachable(disk);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    return rf_guest_settled(guest) && rf_image_reachable(disks.items[0].path);
 }
 
 /* The name holds the checksum, that of a part or of a note beside it, too. */

@@ -14,6 +14,7 @@
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/newest.h"
+#include "postinstall/model/opened.h"
 
 #include <sys/xattr.h>
 
@@ -120,13 +121,12 @@ int rf_damage_refuse_marked(const rf_node_model *model, const char *name, rf_err
  * epoch makes the standby keep its copy, which may have what the disks have lost. */
 static int start_over(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
-    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
-    const struct rf_node_guest *guest = &(struct rf_node_guest){.node = model, .asked = &asked};
+    rf_autoopened rf_opened *opened = rf_guest_open(model, name);
+    const struct rf_node_guest *guest = opened->guest;
     if (!rf_disk_loss_noted(model, name) || rf_node_require_images(model, name, NULL) < 0)
         return 0;
-    for (size_t i = 0; i < disks.count; i++)
-        if (rf_bitmaps_remove_all(runner, model->libvirt, name, disks.items[i].image, err) < 0)
+    for (size_t i = 0; i < opened->disks.count; i++)
+        if (rf_bitmaps_remove_all(runner, model->libvirt, name, opened->disks.items[i].image, err) < 0)
             return -1;
     if (rf_lineage_advance(guest, rf_fork_in_place(rf_lineage_of(guest).fork, 0, time(NULL)), err) < 0)
         return -1;

@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/disk_loss.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
@@ -32,16 +33,15 @@ int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
                        "disk %zu of %s is replicated but not in the profile; list it in `data_disks` again, or apply "
                        "`ha: false` before removing it",
                        replica.disks, guest->asked->name);
-    for (size_t i = rf_guest_disk_count(guest); i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *path = rf_guest_disk_at(guest, i);
-        if (rf_exists(path))
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = rf_guest_disk_count(guest); i < RF_GUEST_DISKS_MAX; i++)
+        if (rf_exists(disks.items[i].path))
             return rf_fail(err, RF_FAILED,
                            "disk %zu of %s is not in the profile; list it in `data_disks` again, or shut the guest "
                            "down, run 'sudo virsh detach-disk %s %s --config' if it is still attached, and add '.kept' "
                            "to that file's name; a rollback to a snapshot that includes the disk needs "
                            "it again",
-                           i + 1, guest->asked->name, guest->asked->name, path);
-    }
+                           i + 1, guest->asked->name, guest->asked->name, disks.items[i].path);
     return 0;
 }
 
@@ -121,17 +121,16 @@ int rf_disk_create_empty(rf_runner *runner, const char *path, uint64_t bytes, rf
 
 static enum rf_probe probe_one(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_disk_at(guest, index), *text = NULL;
-    if (!rf_exists(path))
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    if (!rf_exists(disks.items[index].path))
         return RF_PROBE_TODO;
     if (rf_guest_restoring(guest)) /* it cannot grow until then */
         return RF_PROBE_DONE;
-    if (rf_run_output(env->runner, RF_ARGV("qemu-img", "info", "--force-share", "--output=json", "-f", "qcow2", path),
-                      &text, err) < 0) {
+    rf_autojson json_t *info = rf_image_info(env->runner, disks.items[index].path, true, err);
+    if (!info) {
         rf_disk_loss_detect(guest);
         return RF_PROBE_ERROR;
     }
-    rf_autojson json_t *info = json_loads(text, 0, NULL);
     return (uint64_t)rf_json_integer(info, "virtual-size", 0) >= rf_guest_disk_bytes(guest, index) ? RF_PROBE_DONE
                                                                                                    : RF_PROBE_TODO;
 }
@@ -148,7 +147,7 @@ static enum rf_probe data_disks_probe(struct rf_step_env *env, const void *arg, 
 static int refuse_stray(const struct rf_node_guest *guest, size_t index, rf_error **err)
 {
     rf_autofree char *infix = rf_disk_infix(index), *file = rf_format("%s%s.qcow2", guest->asked->name, infix);
-    rf_autofree char *own = rf_guest_disk_at(guest, index);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     rf_autojson json_t *found = rf_pool_files(guest->node->root, file);
     const char *stray = json_string_value(json_array_get(found, 0));
     if (!stray || !rf_guest_settled(guest))
@@ -157,14 +156,15 @@ static int refuse_stray(const struct rf_node_guest *guest, size_t index, rf_erro
                    "disk %zu of %s is not created empty, because %s may be that disk; to use it, %s to %s; "
                    "otherwise rename or delete it",
                    index + 1, guest->asked->name, stray,
-                   rf_image_on_volume(stray) ? "copy it with 'qemu-img convert -O qcow2'" : "move it", own);
+                   rf_image_on_volume(stray) ? "copy it with 'qemu-img convert -O qcow2'" : "move it",
+                   disks.items[index].path);
 }
 
 static int create(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index, const char *path,
                   rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (rf_guest_placement(guest) == RF_GUEST_HA && !rf_cluster_guest_pool(guest->node->cluster, name))
+    if (rf_guest_placement(guest) == RF_GUEST_HA && !rf_cluster_entry(guest->node->cluster, name).pool)
         return rf_fail(err, RF_FAILED, "the replica of disk %zu of %s is not up on this node; see `richtfest status`",
                        index + 1, name);
     const int defined = rf_guest_settled(guest) ? rf_guest_disk_defined(guest, index, err) : 0;
@@ -185,10 +185,10 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
     if (defined < 0 || rf_location_assign(guest, index, false, err) < 0 || refuse_stray(guest, index, err) < 0)
         return -1;
     rf_autoimage char *new = rf_node_new_image_path(guest->node, name, index);
-    rf_autofree char *image = rf_guest_disk_at(guest, index);
-    if (rf_pool_refuse_full(guest->node, image, err) < 0 ||
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    if (rf_pool_refuse_full(guest->node, disks.items[index].path, err) < 0 ||
         rf_disk_create_empty(env->runner, new, rf_guest_disk_bytes(guest, index), err) < 0 ||
-        rf_disk_place(new, image, err) < 0)
+        rf_disk_place(new, disks.items[index].path, err) < 0)
         return -1;
     rf_step_note(env, "created disk %zu of %s empty; partition and format it in the guest", index + 1, name);
     return 0;
@@ -210,11 +210,11 @@ static int grow(struct rf_step_env *env, const struct rf_node_guest *guest, size
 static int data_disks_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *path = rf_guest_disk_at(guest, i);
         const enum rf_probe state = probe_one(env, guest, i, err);
-        if (state == RF_PROBE_ERROR ||
-            (state == RF_PROBE_TODO && (rf_exists(path) ? grow : create)(env, guest, i, path, err) < 0))
+        if (state == RF_PROBE_ERROR || (state == RF_PROBE_TODO && (rf_exists(disks.items[i].path) ? grow : create)(
+                                                                      env, guest, i, disks.items[i].path, err) < 0))
             return -1;
     }
     rf_pool_refresh(guest->node);

@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
@@ -50,14 +51,14 @@ static json_t *image_info(struct rf_step_env *env, const char *path, rf_error **
 static enum rf_probe disk_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    rf_autofree char *path = rf_guest_disk_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     if (rf_disk_may(guest, err) < 0 || rf_data_disks_listed(guest, err) < 0)
         return RF_PROBE_ERROR;
-    if (!rf_exists(path))
+    if (!rf_exists(disks.items[0].path))
         return RF_PROBE_TODO;
     if (rf_guest_restoring(guest)) /* it cannot grow until then */
         return RF_PROBE_DONE;
-    rf_autojson json_t *info = image_info(env, path, err);
+    rf_autojson json_t *info = image_info(env, disks.items[0].path, err);
     if (!info)
         return RF_PROBE_ERROR;
     return (uint64_t)rf_json_integer(info, "virtual-size", 0) >= guest->disk ? RF_PROBE_DONE : RF_PROBE_TODO;
@@ -242,17 +243,17 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, rf
 {
     if (rf_location_assign(guest, 0, false, err) < 0)
         return -1;
-    rf_autofree char *path = rf_guest_disk_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     /* A half-written one takes room that the others need. */
     rf_autoimage char *new = rf_node_new_image_path(guest->node, guest->asked->name, 0);
     const bool fetched = rf_guest_fetch_url(guest);
     if ((fetched ? copy_fetched(env, guest, new, err) : copy_base(env, guest, new, err)) < 0 ||
         (fetched && modernise(env, new, err) < 0) || grow_image(env, guest, new, err) < 0)
         return rf_wrap(err, "cannot create the disk of %s", guest->asked->name);
-    if (rf_disk_flush(new, err) < 0 || still_absent(path, err) < 0 || unsettle(guest, err) < 0 ||
+    if (rf_disk_flush(new, err) < 0 || still_absent(disks.items[0].path, err) < 0 || unsettle(guest, err) < 0 ||
         (fetched && rf_fetch_remember(guest, err) < 0))
         return -1;
-    return rf_disk_place(new, path, err);
+    return rf_disk_place(new, disks.items[0].path, err);
 }
 
 /* -1 failed, 0 done, 1 the guest does not run. */
@@ -290,10 +291,10 @@ static int grow(struct rf_step_env *env, const struct rf_node_guest *guest, cons
 static int disk_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    rf_autofree char *path = rf_guest_disk_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     if (rf_disk_may(guest, err) < 0)
         return -1;
-    int result = rf_exists(path) ? grow(env, guest, path, err) : create(env, guest, err);
+    int result = rf_exists(disks.items[0].path) ? grow(env, guest, disks.items[0].path, err) : create(env, guest, err);
     if (result == 0)
         rf_pool_refresh(guest->node);
     return result;

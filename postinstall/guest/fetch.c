@@ -11,6 +11,7 @@
 #include "base/http/fetch.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/record.h"
 #include "postinstall/storage/image.h"
@@ -63,12 +64,13 @@ char *rf_fetch_changed(const struct rf_node_guest *guest)
 char *rf_fetch_waiting(const struct rf_node_guest *guest)
 {
     const char *url = rf_guest_fetch_url(guest);
-    rf_autofree char *disk = rf_guest_disk_path(guest), *shown = url ? rf_url_public(url) : NULL;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *shown = url ? rf_url_public(url) : NULL;
     if (guest->recipe->fetch.manual && !rf_guest_settled(guest))
         return rf_format(RF_WAITING_FOR_SYSTEM "; run 'richtfest guest import %s FILE' or 'richtfest guest cdrom %s "
                                                "ISO'",
                          guest->asked->name, guest->asked->name);
-    if (!url || rf_pool_may_hang(disk) || rf_exists(disk))
+    if (!url || rf_pool_may_hang(disks.items[0].path) || rf_exists(disks.items[0].path))
         return NULL;
     return rf_format("waiting for its image (%s); the next run resumes the download; for the last error, see: "
                      "journalctl -u richtfest-apply",
@@ -99,10 +101,11 @@ int rf_fetch_inspect(const struct rf_node_guest *guest, uint64_t *ret_size, rf_e
 static enum rf_probe fetch_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    rf_autofree char *disk = rf_guest_disk_path(guest), *path = rf_guest_fetched_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *path = rf_guest_fetched_path(guest);
     if (rf_disk_may(guest, err) < 0)
         return RF_PROBE_ERROR;
-    if (rf_exists(disk)) {
+    if (rf_exists(disks.items[0].path)) {
         rf_autofree char *changed = rf_fetch_changed(guest);
         if (changed)
             rf_step_note(env, "%s", changed);

@@ -7,6 +7,7 @@
 #include "postinstall/guest/exported_firmware.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
+#include "postinstall/model/opened.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -56,11 +57,10 @@ static bool is_replaceable(const struct rf_node_guest *guest, const char *boot_d
 int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, size_t disks, rf_error **err)
 {
     static const char *const others[] = {".xml", ".firmware", ("." RF_LINEAGE_FILE)};
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
-    const struct rf_node_guest guest = {.node = model, .asked = &asked};
+    rf_autoopened rf_opened *opened = rf_guest_open(model, name);
     rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", directory, name), *stem = unused_stem(directory, name);
     rf_autofree char *next = rf_disk_infix(disks), *surplus = rf_format("%s/%s%s.qcow2", directory, name, next);
-    if (is_replaceable(&guest, boot_disk) && !rf_exists(surplus))
+    if (is_replaceable(opened->guest, boot_disk) && !rf_exists(surplus))
         return 0;
     for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
         rf_autofree char *infix = rf_disk_infix(i), *suffix = rf_format("%s.qcow2", infix);

@@ -142,7 +142,7 @@ void rf_ha_share_state(const rf_node_model *model, const char *name)
 int rf_ha_announce(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_cluster_guest_pool(model->cluster, name))
+    if (rf_cluster_entry(model->cluster, name).pool)
         return rf_ha_publish(model, runner, name, err);
     rf_ha_share_state(model, name);
     return 0;

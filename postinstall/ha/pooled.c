@@ -116,7 +116,7 @@ int rf_pooled_move_end(const rf_cluster *cluster, rf_runner *runner, const char 
 /* The survivor of the two nodes, or the leader if both are down. */
 static bool must_end_move(const rf_cluster *cluster, const struct rf_pacemaker *pacemaker, const char *name)
 {
-    const json_t *intent = json_object_get(rf_cluster_guest(cluster, name), "move");
+    const json_t *intent = rf_cluster_entry(cluster, name).move;
     const char *source = rf_json_field(intent, "from"), *target = rf_json_field(intent, "to");
     if (!rf_pacemaker_down(pacemaker, source))
         return rf_pacemaker_down(pacemaker, target) && rf_same(source, cluster->self->id);

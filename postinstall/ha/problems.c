@@ -28,8 +28,7 @@ static void add_failovers(json_t *problems, const rf_cluster *cluster, time_t no
 {
     struct rf_replica replica;
     for (size_t cursor = 0; rf_replica_next(cluster, &cursor, &replica);) {
-        const json_t *record =
-            json_object_get(json_object_get(rf_cluster_guest(cluster, replica.guest), "ha"), "failover");
+        const json_t *record = json_object_get(rf_cluster_entry(cluster, replica.guest).ha, "failover");
         const char *from = rf_json_string(record, "from"), *to = rf_json_string(record, "to");
         const time_t when = (time_t)rf_json_integer(record, "time", 0);
         rf_autofree char *key = rf_format("failover/%s", replica.guest);

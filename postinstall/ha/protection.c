@@ -287,7 +287,7 @@ static json_t *pending(const struct rf_node_guest *guest, const struct rf_pacema
     json_t *verdict = json_pack("{s:b}", "protected", false);
     rf_autofree char *why = NULL;
     rf_protection_choose(guest->node->cluster, pacemaker, guest->host, &why);
-    if (!why && rf_cluster_guest_pool(guest->node->cluster, guest->asked->name))
+    if (!why && rf_cluster_entry(guest->node->cluster, guest->asked->name).pool)
         why = rf_strdup("'richtfest apply --node' has not handed it to Pacemaker yet");
     if (!why && rf_profile_guest_shared(guest->node->profile, guest->asked))
         why = rf_format("it is not in its shared pool yet; if it exists, run 'richtfest guest move %s --pool %s'",

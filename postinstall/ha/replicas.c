@@ -102,7 +102,7 @@ static int leave_pacemaker(rf_runner *runner, const char *volume, rf_error **err
 static int forget_guest(const struct rf_ha *ha, const char *name, rf_error **err)
 {
     if (!name || rf_same(rf_cluster_placement(ha->cluster, name), ha->cluster->self->id) ||
-        json_object_get(rf_cluster_guest(ha->cluster, name), "move") || rf_domain_process(name))
+        rf_cluster_entry(ha->cluster, name).move || rf_domain_process(name))
         return 0;
     return rf_definition_forget(ha->model->libvirt, name, err);
 }

@@ -156,7 +156,7 @@ static bool ours(const struct rf_ha *ha, const struct rf_node_guest *guest)
 {
     const char *name = guest->asked->name;
     return rf_same(rf_cluster_placement(ha->cluster, name), ha->cluster->self->id) &&
-           !json_object_get(rf_cluster_guest(ha->cluster, name), "move");
+           !rf_cluster_entry(ha->cluster, name).move;
 }
 
 static int enable_when_ready(struct rf_ha *ha, const struct rf_node_guest *guest, rf_error **err)

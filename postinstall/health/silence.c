@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/pool_room.h"
 
 #include <sys/stat.h>
@@ -18,9 +19,9 @@ static off_t console_size(const struct rf_node_guest *guest)
 /* Growing a file system over a large disk takes minutes without a word. */
 static struct timespec last_write(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_disk_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     struct stat facts;
-    return stat(path, &facts) == 0 ? facts.st_mtim : (struct timespec){0};
+    return stat(disks.items[0].path, &facts) == 0 ? facts.st_mtim : (struct timespec){0};
 }
 
 static bool same(struct timespec left, struct timespec right)
@@ -33,8 +34,8 @@ static bool heard(struct rf_silence *silence, const struct rf_node_guest *guest,
 {
     off_t size = console_size(guest);
     struct timespec written = last_write(guest);
-    rf_autofree char *disk = rf_guest_disk_path(guest);
-    const uint64_t taken = rf_pool_taken_by(disk);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    const uint64_t taken = rf_pool_taken_by(disks.items[0].path);
     if (silence->since > 0 && taken == silence->taken && size == silence->heard && same(written, silence->written))
         return false;
     if (silence->since <= 0)

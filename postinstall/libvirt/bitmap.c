@@ -5,6 +5,7 @@
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/qmp.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -37,10 +38,9 @@ static json_t *find_live(virDomainPtr domain, const char *disk, rf_error **err)
 /* A usable bitmap has the one flag "auto". "in-use" remains where QEMU was killed. */
 static json_t *find_stored(rf_runner *runner, const char *disk, rf_error **err)
 {
-    rf_autofree char *text = NULL;
-    if (rf_run_output(runner, RF_ARGV("qemu-img", "info", "--output=json", "-f", "qcow2", disk), &text, err) < 0)
+    rf_autojson json_t *info = rf_image_info(runner, disk, false, err), *usable = json_pack("[s]", "auto");
+    if (!info)
         return NULL;
-    rf_autojson json_t *info = json_loads(text, 0, NULL), *usable = json_pack("[s]", "auto");
     const json_t *bitmaps =
         json_object_get(json_object_get(json_object_get(info, "format-specific"), "data"), "bitmaps");
     json_t *found = json_object();

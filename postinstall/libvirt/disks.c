@@ -6,6 +6,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/storage/image.h"
 
 #include <inttypes.h>
@@ -101,12 +102,12 @@ static int find(rf_libvirt *libvirt, const char *name, virDomainPtr *ret_domain,
 int rf_guest_disk_defined(const struct rf_node_guest *guest, size_t index, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = NULL;
-    rf_autofree char *path = rf_guest_disk_at(guest, index);
+    rf_autodisks struct rf_guest_disks own_disks = rf_guest_disks(guest);
     const int found = find(guest->node->libvirt, guest->asked->name, &domain, err);
     if (found <= 0)
         return found;
     rf_autojson json_t *disks = rf_domain_disks(domain, err);
-    return disks ? has(disks, "path", path) : -1;
+    return disks ? has(disks, "path", own_disks.items[index].path) : -1;
 }
 
 static int refuse_more(const struct rf_node_guest *guest, const json_t *attached, rf_error **err)
@@ -138,14 +139,13 @@ int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err)
     rf_autojson json_t *attached = domain ? rf_domain_disks_in_use(domain, err) : NULL;
     if (!attached)
         return -1;
-    for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *path = rf_guest_disk_at(guest, i);
-        if (!has(attached, "path", path))
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 1; i < rf_guest_disk_count(guest); i++)
+        if (!has(attached, "path", disks.items[i].path))
             return rf_fail(err, RF_FAILED,
                            "disk %zu of %s is not attached yet; run 'richtfest apply --node', then shut the guest down "
                            "and start it again",
                            i + 1, name);
-    }
     return refuse_more(guest, attached, err);
 }
 

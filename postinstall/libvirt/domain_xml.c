@@ -28,6 +28,7 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/storage/image.h"
@@ -128,8 +129,8 @@ static void add_scsi_target(xmlNode *disk, const char *target, size_t index)
 
 bool rf_domain_pauses_on_error(const struct rf_node_guest *guest)
 {
-    rf_autofree char *boot = rf_node_image_path(guest->node, guest->asked->name, 0);
-    rf_autojson json_t *pool = rf_pool_at(boot);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autojson json_t *pool = rf_pool_at(disks.items[0].image);
     return rf_guest_restoring(guest) || rf_pool_fences_nodes(pool);
 }
 

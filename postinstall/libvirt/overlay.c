@@ -49,10 +49,11 @@ static int refuse_other_files(const rf_node_model *model, const char *name, json
 {
     rf_autojson json_t *disks = attached;
     const char *boot = rf_json_string(json_array_get(disks, 0), "target");
+    rf_autodisks struct rf_guest_disks own_disks = rf_node_disks(model, name);
     for (size_t i = 0; i < json_array_size(disks); i++) {
         const char *used = rf_json_string(json_array_get(disks, i), "path");
         const int index = i ? rf_data_disk_index(boot, rf_json_string(json_array_get(disks, i), "target")) : 0;
-        rf_autofree char *image = index < 0 ? NULL : rf_node_image_path(model, name, (size_t)index);
+        rf_autofree char *image = index < 0 ? NULL : rf_strdup(own_disks.items[(size_t)index].image);
         const bool replica = used && rf_starts_with(used, "/dev/drbd");
         if (image && rf_exists(image) && (!used || (!replica && rf_exists(used) && !rf_same_file(used, image))))
             return rf_fail(err, RF_FAILED, "%s writes to %s instead of its image %s; " REMEDY, name,
@@ -114,10 +115,10 @@ static struct rf_image_identity displaced_file(pid_t process, const char *image,
 int rf_overlay_open_deleted(const rf_node_model *model, const char *name, size_t index)
 {
     const pid_t process = rf_domain_process(name);
-    rf_autofree char *image = rf_node_image_path(model, name, index);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     int fd = -1;
     if (process)
-        displaced_file(process, image, &fd);
+        displaced_file(process, disks.items[index].image, &fd);
     return fd;
 }
 
@@ -126,11 +127,11 @@ int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_e
     const pid_t process = rf_location_may_hang(model->root, name) ? 0 : rf_domain_process(name);
     struct rf_image_identity files[RF_GUEST_DISKS_MAX] = {0};
     rf_autofree char *list = NULL;
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; process && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */
-        rf_autofree char *image = rf_node_image_path(model, name, i);
-        files[i] = displaced_file(process, image, NULL);
+        files[i] = displaced_file(process, disks.items[i].image, NULL);
         if (*files[i].text)
-            rf_append(&list, "%s%s", list ? " and " : "", image);
+            rf_append(&list, "%s%s", list ? " and " : "", disks.items[i].image);
     }
     if (!list)
         return 0;

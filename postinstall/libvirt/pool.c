@@ -7,6 +7,7 @@
 #include "base/core/paths.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/disk_loss.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 
@@ -137,11 +138,11 @@ void rf_pool_refresh(const rf_node_model *model)
 int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    rf_autofree char *path = rf_guest_disk_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     if (rf_pool_there(guest->node, err) < 0 || rf_location_require(guest->node->root, name, err) < 0)
         return -1;
     rf_disk_loss_detect(guest);
-    if (rf_exists(path))
+    if (rf_exists(disks.items[0].path))
         return 0;
     if (!rf_guest_settled(guest))
         return rf_guest_require_here(guest, err);
@@ -150,5 +151,5 @@ int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
                    "put the file back, restore a backup ('richtfest backup restore %s'), import an export ('richtfest "
                    "guest import %s FILE') or start over with an empty "
                    "disk ('richtfest guest delete %s --with-its-disk'), then run 'richtfest apply --node'%s",
-                   name, path, name, name, name, rf_disk_loss_advice(guest));
+                   name, disks.items[0].path, name, name, name, rf_disk_loss_advice(guest));
 }

@@ -81,9 +81,8 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
         return active;
     if (virDomainGetInfo(domain, &info) < 0)
         return rf_libvirt_fail(err, "cannot query the memory size of %s", name);
-    rf_autofree char *disk = rf_node_image_path(model, name, 0);
-    if (rf_pool_need(env, model, disk, info.memory * RF_KIB, ret_share, err) < 0 ||
-        rf_image_prepare_snapshot(disk, info.memory * RF_KIB, err) < 0)
+    if (rf_pool_need(env, model, disks.items[0].image, info.memory * RF_KIB, ret_share, err) < 0 ||
+        rf_image_prepare_snapshot(disks.items[0].image, info.memory * RF_KIB, err) < 0)
         return rf_wrap(err, "cannot take a snapshot of %s with its memory", name);
     return 0;
 }

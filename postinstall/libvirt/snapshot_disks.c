@@ -7,6 +7,7 @@
 #include "postinstall/libvirt/qmp.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -14,12 +15,9 @@
 static json_t *stored_in(const char *path)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autofree char *text = NULL;
     if (!rf_exists(path))
         return json_array();
-    if (rf_run_output(runner, RF_ARGV("qemu-img", "info", "-U", "--output=json", "-f", "qcow2", path), &text, NULL) < 0)
-        return NULL;
-    rf_autojson json_t *info = json_loads(text, 0, NULL);
+    rf_autojson json_t *info = rf_image_info(runner, path, true, NULL);
     return info ? json_incref(json_object_get(info, "snapshots")) ?: json_array() : NULL;
 }
 

@@ -312,14 +312,29 @@ const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name)
     return cluster ? json_object_get(json_object_get(cluster->shared, "guests"), name) : NULL;
 }
 
+struct rf_guest_entry rf_guest_entry_of(const json_t *entry)
+{
+    return (struct rf_guest_entry){
+        .recorded = entry != NULL,
+        .host = rf_json_string(entry, "node"),
+        .standby = rf_json_string(entry, "standby"),
+        .former = rf_json_string(entry, "stale"),
+        .pool = rf_json_string(entry, "pool"),
+        .lost = rf_json_true(entry, "lost"),
+        .move = json_object_get(entry, "move"),
+        .moving_to = rf_json_string(json_object_get(entry, "move"), "to"),
+        .ha = json_object_get(entry, "ha"),
+    };
+}
+
+struct rf_guest_entry rf_cluster_entry(const rf_cluster *cluster, const char *name)
+{
+    return rf_guest_entry_of(rf_cluster_guest(cluster, name));
+}
+
 const char *rf_cluster_placement(const rf_cluster *cluster, const char *name)
 {
     return rf_json_string(rf_cluster_guest(cluster, name), "node");
-}
-
-const char *rf_cluster_guest_pool(const rf_cluster *cluster, const char *name)
-{
-    return rf_json_string(rf_cluster_guest(cluster, name), "pool");
 }
 
 const char *rf_cluster_pool_guest(const rf_cluster *cluster, const char *pool)

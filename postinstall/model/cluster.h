@@ -113,8 +113,24 @@ bool rf_cluster_maintains_repository(const rf_cluster *cluster, const rf_profile
 const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name);
 const char *rf_cluster_placement(const rf_cluster *cluster, const char *name);
 
-/* The shared pool from which any member can take the guest over, or NULL; and one such guest of a pool, or NULL. */
-const char *rf_cluster_guest_pool(const rf_cluster *cluster, const char *name);
+/* What that entry says. Its texts are borrowed, and NULL if it lacks them. */
+struct rf_guest_entry {
+    bool recorded; /* the cluster has an entry */
+    const char *host;
+    const char *standby; /* may have a copy */
+    const char *former;  /* its host before a failover, until that has put its disks aside */
+    const char *pool;    /* the shared one from which any member can take it over */
+    bool lost;           /* its disks were on a node that has been rebuilt or removed */
+    json_t *move;        /* an unfinished one */
+    const char *moving_to;
+    json_t *ha;
+};
+
+/* Of an element of the bundle's "guests", or by name. Both arguments may be NULL. */
+struct rf_guest_entry rf_guest_entry_of(const json_t *entry);
+struct rf_guest_entry rf_cluster_entry(const rf_cluster *cluster, const char *name);
+
+/* A guest that any member can take over from this shared pool, or NULL. */
 const char *rf_cluster_pool_guest(const rf_cluster *cluster, const char *pool);
 
 /* settings.KEY of the bundle, or NULL. */

@@ -47,9 +47,9 @@ static bool files_are_back(const rf_node_model *model, const char *name, char *l
 {
     size_t back = 0;
     const char *line;
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX && (line = strsep(&lines, "\n")); i++) {
-        rf_autofree char *image = rf_node_image_path(model, name, i);
-        if (*line && strcmp(line, rf_image_identity_of(image).text) != 0)
+        if (*line && strcmp(line, rf_image_identity_of(disks.items[i].image).text) != 0)
             return false;
         back += *line != '\0';
     }
@@ -93,13 +93,6 @@ int rf_disk_count_record(const struct rf_node_guest *guest, rf_error **err)
     return rf_record_write(rf_guest_record(guest, RF_REC_DISK_COUNT), text, err);
 }
 
-static bool is_qcow2(const char *path)
-{
-    char magic[4] = "";
-    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    return fd >= 0 && read(fd, magic, sizeof(magic)) == sizeof(magic) && memcmp(magic, "QFI\xfb", sizeof(magic)) == 0;
-}
-
 static bool has_disks_here(const struct rf_node_guest *guest)
 {
     return rf_guest_settled(guest) && rf_guest_placement(guest) == RF_GUEST_HERE &&
@@ -119,8 +112,9 @@ char *rf_disk_missing(const struct rf_node_guest *guest)
 
 void rf_disk_replacement_detect(const rf_node_model *model, const char *name, bool renew)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *image = rf_node_image_path(model, name, i);
+        const char *image = disks.items[i].image;
         if (rf_exists(image) && *rf_image_identity_displaced(image).text)
             rf_disk_loss_note(model, name);
         rf_image_identity_record(image, renew);
@@ -133,20 +127,18 @@ void rf_disk_loss_detect(const struct rf_node_guest *guest)
     if (!has_disks_here(guest))
         return;
     for (size_t i = 0; i < rf_guest_disk_count(guest) && i < rf_disk_count_recorded(guest); i++)
-        if (!disks.items[i].device && !is_qcow2(disks.items[i].image))
+        if (!disks.items[i].device && !rf_image_is_qcow2(disks.items[i].image))
             rf_disk_loss_note(guest->node, guest->asked->name);
     rf_disk_replacement_detect(guest->node, guest->asked->name, false);
 }
 
 const char *rf_disk_loss_advice(const struct rf_node_guest *guest)
 {
-    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *path = rf_node_image_path(guest->node, guest->asked->name, i);
-        if (rf_image_inactive(path))
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++)
+        if (rf_image_inactive(disks.items[i].image))
             return "; but its volume exists and is only inactive, so reboot the node first";
-    }
-    return guest->asked->replicate.to ||
-                   json_object_get(rf_cluster_guest(guest->node->cluster, guest->asked->name), "standby")
+    return guest->asked->replicate.to || rf_cluster_entry(guest->node->cluster, guest->asked->name).standby
                ? "; its copy on the standby is probably the newest data, see " RF_DOCS
                  "/reference/operations.md#damaged-disks"
                : "";

@@ -37,11 +37,13 @@ char *rf_image_hidden_path(const char *root, const char *name, size_t index, con
 static struct rf_guest_disks list(const char *root, const char *name, const struct rf_replica *replica, size_t count)
 {
     struct rf_guest_disks disks = {.count = count};
-    for (size_t i = 0; i < count; i++) {
+    rf_autojson json_t *pools = rf_location_pools(root, name);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         struct rf_guest_disk *disk = &disks.items[i];
-        disk->image = rf_image_path(root, name, i);
-        disk->device = replica ? rf_replica_device(replica, i) : NULL;
-        disk->path = replica ? disk->device : disk->image;
+        disk->pool = rf_strdup(json_string_value(json_array_get(pools, i)));
+        disk->image = rf_pool_image(root, disk->pool, name, i);
+        disk->device = replica && i < count ? rf_replica_device(replica, i) : NULL;
+        disk->path = disk->device ?: disk->image;
     }
     return disks;
 }
@@ -60,11 +62,23 @@ struct rf_guest_disks rf_replica_disks(const char *root, const struct rf_replica
     return disks;
 }
 
+static struct rf_guest_disks of_unlisted(const rf_node_model *model, const char *name)
+{
+    struct rf_replica replica;
+    if (rf_replica_on_drbd(model->cluster, name, &replica))
+        return locate(model, name, replica.disks);
+    struct rf_guest_disks disks = locate(model, name, 1);
+    for (size_t i = 1; i < RF_GUEST_DISKS_MAX; i++)
+        if (rf_pool_may_hang(disks.items[i].image) || rf_exists(disks.items[i].image))
+            disks.count = i + 1;
+    return disks;
+}
+
 struct rf_guest_disks rf_guest_disks(const struct rf_node_guest *guest)
 {
     struct rf_guest_disks disks = locate(guest->node, guest->asked->name, rf_guest_disk_count(guest));
     for (size_t i = 0; i < disks.count; i++) {
-        disks.items[i].target = rf_disk_target(guest, i);
+        disks.items[i].target = guest->recipe ? rf_disk_target(guest, i) : NULL;
         disks.items[i].bytes = rf_guest_disk_bytes(guest, i);
     }
     return disks;
@@ -73,18 +87,7 @@ struct rf_guest_disks rf_guest_disks(const struct rf_node_guest *guest)
 struct rf_guest_disks rf_node_disks(const rf_node_model *model, const char *name)
 {
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    struct rf_replica replica;
-    size_t count = 1;
-    if (guest)
-        return rf_guest_disks(guest);
-    if (rf_replica_on_drbd(model->cluster, name, &replica))
-        return locate(model, name, replica.disks);
-    for (size_t i = 1; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *image = rf_node_image_path(model, name, i);
-        if (rf_pool_may_hang(image) || rf_exists(image))
-            count = i + 1;
-    }
-    return locate(model, name, count);
+    return guest ? rf_guest_disks(guest) : of_unlisted(model, name);
 }
 
 json_t *rf_disk_pools(const rf_node_model *model, const char *name)
@@ -93,21 +96,20 @@ json_t *rf_disk_pools(const rf_node_model *model, const char *name)
         return NULL;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     json_t *pools = json_array();
-    for (size_t i = 0; i < disks.count; i++) {
-        rf_autofree char *pool = rf_location_of(model->root, name, i);
-        json_array_append_new(pools, json_string(pool));
-    }
+    for (size_t i = 0; i < disks.count; i++)
+        json_array_append_new(pools, json_string(disks.items[i].pool));
     return pools;
 }
 
 void rf_guest_disks_clear(struct rf_guest_disks *disks)
 {
-    for (size_t i = 0; i < disks->count; i++) {
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         free(disks->items[i].target);
+        free(disks->items[i].pool);
         free(disks->items[i].image);
         free(disks->items[i].device);
     }
-    disks->count = 0;
+    *disks = (struct rf_guest_disks){0};
 }
 
 int rf_node_require_images(const rf_node_model *model, const char *name, rf_error **err)
@@ -123,6 +125,11 @@ int rf_node_require_images(const rf_node_model *model, const char *name, rf_erro
                            i ? "if it is new in the profile, run 'richtfest apply --node'; otherwise"
                              : "restore a backup, import an export or");
     return 0;
+}
+
+bool rf_node_has_images(const rf_node_model *model, const char *name)
+{
+    return rf_node_require_images(model, name, NULL) == 0;
 }
 
 bool rf_disks_clone(const struct rf_node_guest *guest)

@@ -7,14 +7,15 @@
 #include "postinstall/model/replica.h"
 
 struct rf_guest_disk {
-    char *target;     /* "vda"; NULL if the guest has left the profile */
+    char *target; /* "vda"; NULL if the guest has left the profile */
+    char *pool;
     char *image;      /* its image file, which does not exist while the disk is replicated */
     char *device;     /* its DRBD device while the guest is highly available; otherwise NULL */
     const char *path; /* what QEMU opens: `device` if set, else `image` */
     uint64_t bytes;   /* the size in the profile; 0 if the guest has left it */
 };
 
-/* The boot disk first, then the data disks. */
+/* The boot disk first, then the data disks. The items beyond `count` say where further disks would be. */
 struct rf_guest_disks {
     size_t count;
     struct rf_guest_disk items[RF_GUEST_DISKS_MAX];
@@ -36,10 +37,11 @@ json_t *rf_disk_pools(const rf_node_model *model, const char *name);
 void rf_guest_disks_clear(struct rf_guest_disks *disks);
 #define rf_autodisks RF_CLEANUP(rf_guest_disks_clear)
 
-/* Fails unless the image file of each of those disks exists. */
+/* Whether the image file of each of those disks exists, in an available pool; and failing unless it does. */
+bool rf_node_has_images(const rf_node_model *model, const char *name);
 int rf_node_require_images(const rf_node_model *model, const char *name, rf_error **err);
 
-/* rf_node_image_path for a caller without a model. The caller frees it. */
+/* One disk's image, for a caller without a model. The caller frees it. */
 char *rf_image_path(const char *root, const char *name, size_t index);
 
 /* ".NAME.disk2SUFFIX" in the pool of that disk, so that a rename makes it the image. The caller frees it. */

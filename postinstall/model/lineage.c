@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/model/opened.h"
 #include "postinstall/model/record.h"
 
 #include <string.h>
@@ -95,8 +96,8 @@ struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest)
 
 struct rf_lineage rf_lineage_by_name(const rf_node_model *model, const char *name)
 {
-    const struct rf_guest asked = {.name = (char *)name};
-    return rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
+    rf_autoopened rf_opened *opened = rf_guest_open(model, name);
+    return rf_lineage_of(opened->guest);
 }
 
 int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err)
@@ -158,13 +159,12 @@ int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, r
 
 int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, time_t exported, rf_error **err)
 {
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
-    const struct rf_node_guest guest = {.node = model, .asked = &asked};
+    rf_autoopened rf_opened *opened = rf_guest_open(model, name);
     rf_autofree char *path = rf_path_beside(disk, RF_LINEAGE_FILE);
     struct rf_lineage lineage;
-    if (!rf_guest_settled(&guest))
+    if (!rf_guest_settled(opened->guest))
         return rf_remove_file(path, err);
-    if (rf_lineage_ensure(&guest, &lineage, err) < 0)
+    if (rf_lineage_ensure(opened->guest, &lineage, err) < 0)
         return -1;
     lineage.exported = exported;
     return rf_lineage_save(&lineage, name, path, err);

@@ -74,11 +74,21 @@ static int store(const char *root, const char *name, const json_t *pools, rf_err
     return rf_record_remove(rf_record(root, RF_REC_LOCATIONS, name), err) < 0 ? -1 : rf_directory_flush(directory, err);
 }
 
+json_t *rf_location_pools(const char *root, const char *name)
+{
+    rf_autojson json_t *recorded = load(root, name);
+    json_t *pools = json_array();
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *number = rf_format("%zu", i + 1);
+        json_array_append_new(pools, json_string(!recorded ? UNREADABLE : rf_json_string(recorded, number) ?: RF_MAIN_POOL));
+    }
+    return pools;
+}
+
 char *rf_location_of(const char *root, const char *name, size_t index)
 {
-    rf_autojson json_t *pools = load(root, name);
-    rf_autofree char *number = rf_format("%zu", index + 1);
-    return rf_strdup(!pools ? UNREADABLE : rf_json_string(pools, number) ?: RF_MAIN_POOL);
+    rf_autojson json_t *pools = rf_location_pools(root, name);
+    return rf_strdup(json_string_value(json_array_get(pools, index)) ?: RF_MAIN_POOL);
 }
 
 bool rf_location_pooled(const char *root, const char *name)

@@ -19,7 +19,8 @@ json_t *rf_pool_files(const char *root, const char *pattern);
 /* {POOL: {"available", "kind"?, "guests": [NAME]}} for each pool that was created or has a disk. */
 json_t *rf_pool_facts(const char *root);
 
-/* The pool of a guest's disk. */
+/* The pools of all possible disks of a guest, as an array; and that of one disk. */
+json_t *rf_location_pools(const char *root, const char *name);
 char *rf_location_of(const char *root, const char *name, size_t index);
 
 /* Whether any disk of the guest is outside RF_MAIN_POOL. */

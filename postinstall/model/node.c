@@ -62,11 +62,6 @@ bool rf_node_vpn(const rf_node_model *model)
     return model->profile->access.vpn.peers_count > 0;
 }
 
-char *rf_guest_disk_path(const struct rf_node_guest *guest)
-{
-    return rf_guest_disk_at(guest, 0);
-}
-
 size_t rf_guest_disk_count(const struct rf_node_guest *guest)
 {
     return 1 + guest->asked->data_disks_count;
@@ -77,21 +72,9 @@ uint64_t rf_guest_disk_bytes(const struct rf_node_guest *guest, size_t index)
     return index ? (guest->asked->data_disks[index - 1].size + RF_MIB - 1) / RF_MIB * RF_MIB : guest->disk;
 }
 
-char *rf_guest_disk_at(const struct rf_node_guest *guest, size_t index)
-{
-    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
-    return index < disks.count ? rf_strdup(disks.items[index].path)
-                               : rf_node_image_path(guest->node, guest->asked->name, index);
-}
-
 char *rf_disk_infix(size_t index)
 {
     return index ? rf_format(".disk%zu", index + 1) : rf_strdup("");
-}
-
-char *rf_node_image_path(const rf_node_model *model, const char *name, size_t index)
-{
-    return rf_image_path(model->root, name, index);
 }
 
 char *rf_node_new_image_path(const rf_node_model *model, const char *name, size_t index)

@@ -138,7 +138,6 @@ bool rf_node_published(const rf_node_model *model);
 bool rf_node_vpn(const rf_node_model *model);
 
 /* Places of one guest; the caller frees them. */
-char *rf_guest_disk_path(const struct rf_node_guest *guest); /* its image file, or its DRBD device */
 char *rf_guest_seed_path(const struct rf_node_guest *guest);
 char *rf_guest_artefacts_path(const struct rf_node_guest *guest); /* the drive with what its image lacks */
 
@@ -146,8 +145,6 @@ char *rf_guest_artefacts_path(const struct rf_node_guest *guest); /* the drive w
  * postinstall/model/disks.h has the whole list. The caller frees the paths. */
 size_t rf_guest_disk_count(const struct rf_node_guest *guest);
 uint64_t rf_guest_disk_bytes(const struct rf_node_guest *guest, size_t index); /* in the profile; whole MiB */
-char *rf_guest_disk_at(const struct rf_node_guest *guest, size_t index);
-char *rf_node_image_path(const rf_node_model *model, const char *name, size_t index);
 char *rf_node_new_image_path(const rf_node_model *model, const char *name, size_t index); /* while it is written */
 
 /* "" for the boot disk, then ".disk2", ".disk3", …: what sets a disk's file names apart. The caller frees it. */

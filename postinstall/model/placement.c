@@ -13,9 +13,9 @@ static enum rf_placement classify(const rf_cluster *cluster, const char *name, c
 {
     if (!cluster)
         return RF_GUEST_HERE;
-    const json_t *entry = rf_cluster_guest(cluster, name), *ha = json_object_get(entry, "ha");
+    const json_t *entry = rf_cluster_guest(cluster, name), *ha = rf_guest_entry_of(entry).ha;
     const char *ha_state = rf_json_string(ha, "state");
-    if (json_object_get(entry, "move"))
+    if (rf_guest_entry_of(entry).move)
         return RF_GUEST_MOVING;
     if (ha && !(ha_state && strcmp(ha_state, "enabling") == 0)) /* until then its file is the valid disk */
         return RF_GUEST_HA;
@@ -23,7 +23,7 @@ static enum rf_placement classify(const rf_cluster *cluster, const char *name, c
         return RF_GUEST_ELSEWHERE;
     if (host && !rf_cluster_guest_confirmed(cluster, name))
         return RF_GUEST_UNCONFIRMED;
-    return rf_json_true(entry, "lost") ? RF_GUEST_LOST : RF_GUEST_HERE;
+    return rf_guest_entry_of(entry).lost ? RF_GUEST_LOST : RF_GUEST_HERE;
 }
 
 static const char *host_of(const rf_node_model *model, const char *name)
@@ -70,7 +70,7 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
     case RF_GUEST_UNCONFIRMED:
         if (cluster->state != RF_CLUSTER_MEMBER)
             return rf_format("%s waits until this node has joined cluster %s", name, cluster->id);
-        if (json_object_get(rf_cluster_guest(cluster, name), "standby"))
+        if (rf_cluster_entry(cluster, name).standby)
             return rf_format("%s is replicated and waits until a majority of the nodes confirms that it has not failed "
                              "over; only if you are sure of that, run `richtfest cluster confirm`",
                              name);
@@ -82,11 +82,11 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
             return rf_format(
                 "%s has its disks again, but the cluster has not recorded that yet; run `richtfest cluster sync`",
                 name);
-        if (rf_cluster_guest_pool(cluster, name))
+        if (rf_cluster_entry(cluster, name).pool)
             return rf_format("%s has lost its node, but had its disks in the shared pool %s; run `richtfest guest "
                              "failover %s`, and restore its backup only if that fails",
-                             name, rf_cluster_guest_pool(cluster, name), name);
-        if (json_object_get(rf_cluster_guest(cluster, name), "standby"))
+                             name, rf_cluster_entry(cluster, name).pool, name);
+        if (rf_cluster_entry(cluster, name).standby)
             return rf_format("%s has no disk on this node; run `richtfest guest failover %s` on the node that has its "
                              "copy, or restore its backup with `richtfest backup restore %s`",
                              name, name, name);

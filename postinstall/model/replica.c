@@ -44,7 +44,7 @@ bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_repl
     *ret_replica = (struct rf_replica){
         .guest = name,
         .volume = rf_json_string(entry, "volume"),
-        .pool = rf_json_string(entry, "pool"),
+        .pool = rf_guest_entry_of(entry).pool,
         .nodes = {json_string_value(json_array_get(nodes, 0)), json_string_value(json_array_get(nodes, 1))},
         .host = rf_json_string(guest, "node"),
         .state = state_named(rf_json_string(entry, "state")),
@@ -75,7 +75,7 @@ bool rf_replica_on_drbd(const rf_cluster *cluster, const char *name, struct rf_r
 bool rf_guest_outlives_node(const rf_cluster *cluster, const char *name)
 {
     struct rf_replica replica;
-    return rf_replica_in_use(cluster, name, &replica) || rf_cluster_guest_pool(cluster, name);
+    return rf_replica_in_use(cluster, name, &replica) || rf_cluster_entry(cluster, name).pool;
 }
 
 bool rf_replica_next(const rf_cluster *cluster, size_t *cursor, struct rf_replica *ret_replica)

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/storage/image.h"
 
 #include <endian.h>
@@ -50,8 +51,8 @@ char *rf_restoring_image(const char *path)
 
 char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t index)
 {
-    rf_autofree char *path = rf_node_image_path(model, name, index);
-    return rf_pool_may_hang(path) ? NULL : rf_restoring_image(path);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    return rf_pool_may_hang(disks.items[index].image) ? NULL : rf_restoring_image(disks.items[index].image);
 }
 
 char *rf_restoring_snapshot(const rf_node_model *model, const char *name)

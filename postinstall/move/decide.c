@@ -24,7 +24,7 @@ static int check_replicas(const json_t *ha, const struct rf_move_request *reques
 int rf_move_check_request(const rf_cluster *cluster, const struct rf_move_request *request, rf_error **err)
 {
     const char *name = request->guest, *target = request->target;
-    const char *pending = rf_json_string(json_object_get(rf_cluster_guest(cluster, name), "move"), "to");
+    const char *pending = rf_cluster_entry(cluster, name).moving_to;
     if (!rf_cluster_member(cluster, rf_cluster_placement(cluster, name)))
         return rf_fail(err, RF_BAD_MACHINE, "no member hosts a guest '%s'; see 'richtfest status --cluster'", name);
     if (!rf_cluster_member(cluster, target))
@@ -37,7 +37,7 @@ int rf_move_check_request(const rf_cluster *cluster, const struct rf_move_reques
     if (rf_node_drained(cluster, target))
         return rf_fail(err, RF_BAD_MACHINE, "%s is drained; run 'richtfest cluster drain %s --undo' first", target,
                        target);
-    const json_t *ha = json_object_get(rf_cluster_guest(cluster, name), "ha");
+    const json_t *ha = rf_cluster_entry(cluster, name).ha;
     return ha ? check_replicas(ha, request, err) : 0;
 }
 

@@ -106,7 +106,7 @@ int rf_drain_run(const rf_cluster *cluster, struct rf_step_env *env, const struc
     json_object_foreach(json_object_get(fresh->shared, "guests"), name, entry)
     {
         rf_autoerror rf_error *error = NULL;
-        const char *host = rf_json_string(entry, "node");
+        const char *host = rf_guest_entry_of(entry).host;
         if (host && strcmp(host, drain->node) == 0 && !kept_off(fresh, name) && !drain->cancelled() &&
             evacuate(fresh, env, drain, name, &error) < 0)
             collect(&failures, error);

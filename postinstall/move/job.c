@@ -133,7 +133,7 @@ json_t *rf_move_journals(const char *root, enum rf_move_side side)
 
 bool rf_move_intended(const struct rf_move *move)
 {
-    const char *id = rf_json_string(json_object_get(rf_cluster_guest(move->cluster, move->name), "move"), "id");
+    const char *id = rf_json_string(rf_cluster_entry(move->cluster, move->name).move, "id");
     return id && strcmp(id, rf_move_text(move, "id")) == 0;
 }
 
@@ -214,7 +214,8 @@ size_t rf_move_disk_count(const json_t *record)
 
 char *rf_move_disk(const struct rf_move *move, size_t index)
 {
-    return rf_node_image_path(move->model, move->name, index);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(move->model, move->name);
+    return rf_strdup(disks.items[index].image);
 }
 
 char *rf_move_released_disk(const struct rf_move *move, size_t index)

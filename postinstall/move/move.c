@@ -29,7 +29,7 @@ enum { STAGES_MAX = 16 };
 /* A source without a journal was rebuilt, or was killed while the leader recorded its intent. */
 static int recover_source(struct rf_move *move, rf_error **err)
 {
-    json_t *intent = json_object_get(rf_cluster_guest(move->cluster, move->name), "move");
+    json_t *intent = rf_cluster_entry(move->cluster, move->name).move;
     const char *source = rf_json_string(intent, "from");
     if (!move->journal && source && strcmp(source, move->cluster->self->id) == 0)
         move->journal = json_deep_copy(intent);
@@ -67,7 +67,7 @@ int rf_move_recover(const rf_node_model *model, struct rf_step_env *env, rf_erro
     int outcome = 0;
     json_object_foreach(json_object_get(model->cluster->shared, "guests"), name, entry)
     {
-        if (json_object_get(entry, "move"))
+        if (rf_guest_entry_of(entry).move)
             json_object_set(outgoing, name, json_true());
     }
     json_object_foreach(incoming, name, entry)
@@ -96,7 +96,7 @@ static int refuse_stray_disks(const struct rf_move *move, size_t count, rf_error
 /* After a move to a third node, the recorded standby is a former one: transfers go to the profile's. */
 static bool has_standby_copy(const struct rf_move *move, const struct rf_node_guest *guest)
 {
-    const char *standby = rf_json_string(rf_cluster_guest(move->cluster, move->name), "standby");
+    const char *standby = rf_cluster_entry(move->cluster, move->name).standby;
     const char *wanted = guest->asked->replicate.to;
     return wanted && standby && strcmp(standby, move->request->target) == 0 &&
            (strcmp(wanted, standby) == 0 || strcmp(wanted, guest->host) == 0);
@@ -186,7 +186,7 @@ static int draft(struct rf_move *move, rf_error **err)
         .tpm = firmware.tpm != NULL,
         .old_target = !rf_cluster_member_supports(move->cluster, move->request->target, RF_CLUSTER_LEVEL_1),
         .standby = !pools && has_standby_copy(move, guest), /* the copy is in the main pool */
-        .replicated = json_object_get(rf_cluster_guest(move->cluster, move->name), "ha") != NULL,
+        .replicated = rf_cluster_entry(move->cluster, move->name).ha != NULL,
         .pooled = shared != NULL,
         .active = status.active,
         .running = status.running,

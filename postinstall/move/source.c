@@ -14,6 +14,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/storage/relocate.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/sharing/owner.h"
@@ -281,7 +282,7 @@ static int remove_released(const struct rf_move *move, rf_error **err)
 static bool has_failed_over(const struct rf_move *move)
 {
     const rf_cluster *cluster = move->cluster;
-    const char *former = rf_json_string(rf_cluster_guest(cluster, move->name), "stale")
+    const char *former = rf_cluster_entry(cluster, move->name).former
                              ?: rf_json_string(rf_cluster_setting(cluster, RF_CLUSTER_STALE), move->name);
     return former && strcmp(former, cluster->self->id) == 0;
 }

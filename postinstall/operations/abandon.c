@@ -6,6 +6,7 @@
 #include "postinstall/backup/partial.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/disk_loss.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
@@ -18,8 +19,9 @@
 
 static void describe_disks(const rf_node_model *model, const char *name, char **text)
 {
-    rf_autofree char *disk = rf_node_image_path(model, name, 0), *kept = rf_guest_kept_disks(model, name);
-    if (rf_exists(disk) || rf_placement_of(model, name) == RF_GUEST_HA)
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    rf_autofree char *kept = rf_guest_kept_disks(model, name);
+    if (rf_exists(disks.items[0].image) || rf_placement_of(model, name) == RF_GUEST_HA)
         rf_append(text, "'richtfest guest start %s' starts the guest with the disks that it has now\n", name);
     else
         rf_append(text, "%s has no disk on this node; restore a backup, or use 'richtfest guest import'%s%s\n", name,
@@ -83,9 +85,9 @@ char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **
     if (rf_guest_import_clean(model, name, err) < 0 || rf_partial_abandon(model, name, err) < 0 ||
         rf_move_failure_forget(model, name, err) < 0)
         return NULL;
-    rf_autofree char *disk = rf_node_image_path(model, name, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const json_t *earlier = json_object_get(record, "earlier");
-    if (earlier && (rf_exists(disk) || rf_placement_of(model, name) == RF_GUEST_HA))
+    if (earlier && (rf_exists(disks.items[0].image) || rf_placement_of(model, name) == RF_GUEST_HA))
         return return_to(model, name, earlier, err);
     if (record)
         return describe(model, name, record);

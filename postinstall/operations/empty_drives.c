@@ -33,8 +33,7 @@ static int create_if_missing(const char *path, rf_error **err)
 
 int rf_empty_drives_create(const rf_node_model *model, const char *name, const char *xml, rf_error **err)
 {
-    const struct rf_guest by_name = {.name = (char *)name}; /* the profile may no longer have it */
-    if (!rf_guest_settled(&(struct rf_node_guest){.node = model, .asked = &by_name}))
+    if (!rf_record_exists(rf_record(model->root, RF_REC_SETTLED, name)))
         return 0;
     rf_autoxml xmlDoc *document = rf_xml_parse("domain", xml, err);
     if (!document)

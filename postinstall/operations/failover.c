@@ -25,6 +25,7 @@
 #include "postinstall/libvirt/storage/relocate.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/newest.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
@@ -145,7 +146,7 @@ static const struct rf_cluster_member *silent_host(const struct rf_node_guest *g
 {
     const rf_cluster *cluster = guest->node->cluster;
     const json_t *entry = rf_cluster_guest(cluster, guest->asked->name);
-    const bool here = rf_same(rf_json_string(entry, "node"), cluster->self->id);
+    const bool here = rf_same(rf_guest_entry_of(entry).host, cluster->self->id);
     const struct rf_cluster_member *host = rf_cluster_member(cluster, rf_json_string(entry, here ? "stale" : "node"));
     return host && host != cluster->self && !rf_rpc_result(answers, host->id) ? host : NULL;
 }
@@ -156,26 +157,26 @@ static int check_placement(const struct rf_node_guest *guest, const struct rf_fa
     const bool target_may_run = options->move_target == RF_PEER_UNKNOWN || options->move_target == RF_PEER_ARRIVED;
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name, *self = cluster->self->id, *host = rf_cluster_placement(cluster, name);
-    const json_t *entry = rf_cluster_guest(cluster, name);
-    const char *target = rf_json_string(json_object_get(entry, "move"), "to");
-    rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
-    if (json_object_get(entry, "ha"))
+    const struct rf_guest_entry entry = rf_cluster_entry(cluster, name);
+    const char *target = entry.moving_to;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    if (entry.ha)
         return rf_fail(err, RF_BAD_MACHINE, "%s is highly available; Pacemaker fails it over", name);
     if (target && !rf_same(target, self) && target_may_run)
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s was being moved to %s and may be running there; run 'richtfest cluster sync' there", name,
                        target);
     const bool reachable = rf_same(host, self) || (host && rf_rpc_result(answers, host));
-    if (rf_cluster_guest_pool(cluster, name) && reachable && !json_object_get(entry, "lost"))
+    if (rf_cluster_entry(cluster, name).pool && reachable && !entry.lost)
         return rf_fail(err, RF_BAD_MACHINE, "%s, the host of %s, is running; 'richtfest guest move' moves the guest",
                        host, name);
-    if (rf_same(host, self) && !rf_cluster_guest_pool(cluster, name) && rf_exists(disk))
+    if (rf_same(host, self) && !rf_cluster_entry(cluster, name).pool && rf_exists(disks.items[0].image))
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s is on this node already; to replace it with the copy, first save what you need of its "
                        "disks, then run 'richtfest guest delete %s "
                        "--with-its-disk'",
                        name, name);
-    if (host && rf_rpc_result(answers, host) && !json_object_get(entry, "lost"))
+    if (host && rf_rpc_result(answers, host) && !entry.lost)
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s, the host of %s, is running; 'richtfest guest move %s %s --offline' loses no writes; if the "
                        "disks there are damaged, save what you need of them, then run 'richtfest guest delete %s "
@@ -195,8 +196,8 @@ static int check_own_guests(const struct rf_node_guest *guest, const json_t *ans
     json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
     {
         if (strcmp(name, guest->asked->name) != 0 &&
-            (json_object_get(entry, "standby") || json_object_get(entry, "pool")) &&
-            rf_same(rf_json_string(entry, "node"), cluster->self->id))
+            (rf_guest_entry_of(entry).standby || rf_guest_entry_of(entry).pool) &&
+            rf_same(rf_guest_entry_of(entry).host, cluster->self->id))
             return rf_fail(err, RF_BAD_MACHINE,
                            "this node has booted alone and also hosts %s; if that has not failed over meanwhile, run "
                            "'richtfest cluster confirm' first",
@@ -259,10 +260,10 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
 /* After an interrupted failover, the former host is recorded as the standby. */
 static bool is_next_standby(const struct rf_node_guest *guest, const char *node)
 {
-    const json_t *entry = rf_cluster_guest(guest->node->cluster, guest->asked->name);
-    if (rf_same(node, rf_json_string(entry, "node")) || rf_same(node, rf_json_string(entry, "stale")))
+    const struct rf_guest_entry entry = rf_cluster_entry(guest->node->cluster, guest->asked->name);
+    if (rf_same(node, entry.host) || rf_same(node, entry.former))
         return false;
-    return rf_same(node, rf_json_string(entry, "standby") ?: guest->asked->replicate.to);
+    return rf_same(node, entry.standby ?: guest->asked->replicate.to);
 }
 
 /* A former standby has its copy until it learns that the next one has a newer one. */
@@ -299,15 +300,14 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup", text);
     }
-    const json_t *entry = rf_cluster_guest(failover->model->cluster, failover->name);
-    const bool resumed =
-        json_object_get(entry, "stale") && rf_same(rf_json_string(entry, "node"), failover->model->cluster->self->id);
+    const struct rf_guest_entry entry = rf_cluster_entry(failover->model->cluster, failover->name);
+    const bool resumed = entry.former && rf_same(entry.host, failover->model->cluster->self->id);
     if (!failover->options->discard_newer && rf_copy_modified(failover->model, failover->point))
         return rf_fail(err, RF_BAD_MACHINE,
                        "the copy of %s was repaired or modified after its transfer, and may lack writes that a backup "
                        "has ('richtfest backup list %s'); to fail over all the same, add --" RF_DISCARD_NEWER,
                        failover->name, failover->name);
-    const bool lost = json_object_get(entry, "lost") && !resumed && !failover->options->discard_newer;
+    const bool lost = entry.lost && !resumed && !failover->options->discard_newer;
     const struct rf_supersession copy = {"the copy", .version = rf_version_of(failover->point)};
     rf_autofree char *kept = lost ? rf_kept_disks_newer(runner, failover->guest, &copy) : NULL;
     if (kept)
@@ -365,7 +365,7 @@ static int call_move_target(const struct rf_node_guest *guest, const struct rf_m
                             json_t *args, json_t **ret_result, rf_error **err)
 {
     rf_autojson json_t *owned = args;
-    json_t *intent = json_object_get(rf_cluster_guest(guest->node->cluster, own->name), "move");
+    json_t *intent = rf_cluster_entry(guest->node->cluster, own->name).move;
     const struct rf_move move = {own->model, own->env, .name = own->name, .cluster = own->cluster, .journal = intent};
     if (!intent || rf_same(rf_json_string(intent, "to"), own->cluster->self->id))
         return 0;
@@ -448,12 +448,13 @@ static int adopt_disks(void *job, struct rf_step_env *env, rf_error **err)
     const struct failover *failover = job;
     const rf_node_model *model = failover->model;
     rf_autofree char *pool = rf_node_path(model, RF_POOL_DIR);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, failover->name);
     for (size_t i = rf_point_disks(failover->point); i-- > 0;) {
         rf_autofree char *copy = rf_copy_disk(model, failover->name, RF_COPY_CURRENT, i);
-        rf_autofree char *disk = rf_node_image_path(model, failover->name, i);
         if (rf_image_fit(env->runner, copy, rf_point_size(failover->point, i), err) < 0 ||
             rf_copy_accept_changes(model, failover->point, err) < 0 ||
-            (i ? rf_image_link : rf_disk_place)(copy, disk, err) < 0 || rf_directory_flush(pool, err) < 0)
+            (i ? rf_image_link : rf_disk_place)(copy, disks.items[i].image, err) < 0 ||
+            rf_directory_flush(pool, err) < 0)
             return -1;
     }
     rf_pool_refresh(model);
@@ -543,9 +544,10 @@ static void failover_clear(struct failover *failover)
 /* Interrupted after the copy has become the disks. A restore or import would have left the guest undefined. */
 static bool lacks_only_start(const struct rf_node_guest *guest)
 {
-    rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     struct rf_domain_status status;
-    return rf_guest_placement(guest) == RF_GUEST_LOST && rf_exists(disk) && rf_lineage_of(guest).fork.from &&
+    return rf_guest_placement(guest) == RF_GUEST_LOST && rf_exists(disks.items[0].image) &&
+           rf_lineage_of(guest).fork.from &&
            rf_domain_status(guest->node->libvirt, guest->asked->name, &status, NULL) == 0 && status.defined;
 }
 
@@ -572,7 +574,7 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
     }
     struct rf_failover_options known = *options;
     known.move_target = ask_move_target(guest, &move, options->answers);
-    const char *pool = rf_cluster_guest_pool(model->cluster, name);
+    const char *pool = rf_cluster_entry(model->cluster, name).pool;
     if (pool)
         return fail_over_shared(&(struct failover){guest, model, name, &known, .move = &move, .pool = pool}, env, err);
     if (lacks_only_start(guest))

@@ -13,7 +13,7 @@
 /* The source's libvirt starts the QEMU that receives the guest. */
 static bool arrives_live(const rf_node_model *model, const char *name)
 {
-    const json_t *intent = json_object_get(rf_cluster_guest(model->cluster, name), "move");
+    const json_t *intent = rf_cluster_entry(model->cluster, name).move;
     const char *target = rf_json_string(intent, "to");
     struct rf_move move = {0};
     return target && strcmp(target, model->cluster->self->id) == 0 && rf_move_identify(&move, intent, NULL) == 0 &&

@@ -27,6 +27,7 @@
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/operation_record.h"
@@ -208,17 +209,18 @@ static int find_off(const struct rf_node_guest *guest, virDomainPtr *ret_domain,
 
 static char *kept_path(const struct rf_node_guest *guest, const char *when, size_t index)
 {
-    rf_autofree char *infix = rf_disk_infix(index), *disk = rf_node_image_path(guest->node, guest->asked->name, index);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *infix = rf_disk_infix(index);
     rf_autofree char *file = rf_format("/%s" KEPT_INFIX "%s%s.qcow2", guest->asked->name, when, infix);
-    return rf_path_in_directory_of(file, disk);
+    return rf_path_in_directory_of(file, disks.items[index].image);
 }
 
 static void bring_back(const struct rf_node_guest *guest, const char *when, size_t count)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     while (count--) {
-        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, count),
-                         *kept = kept_path(guest, when, count);
-        rf_disk_place(kept, disk, NULL);
+        rf_autofree char *kept = kept_path(guest, when, count);
+        rf_disk_place(kept, disks.items[count].image, NULL);
     }
 }
 
@@ -244,16 +246,18 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
     rf_autojson json_t *added = rf_added_devices(guest, domain);
     rf_autofree char *when = unused_time(guest), *lost = rf_added_devices_lost(guest, added, NULL);
     rf_autofree char *all = NULL;
-    rf_autofree char *boot = rf_node_image_path(guest->node, guest->asked->name, 0), *first = kept_path(guest, when, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *first = kept_path(guest, when, 0);
     size_t done = 0;
-    if (domain && !rf_exists(boot)) /* it may have been renamed, and its UEFI variables and TPM state are still here */
+    if (domain &&
+        !rf_exists(
+            disks.items[0].image)) /* it may have been renamed, and its UEFI variables and TPM state are still here */
         rf_kept_describe(guest->node, guest->asked->name, first, 0);
     for (; done < RF_GUEST_DISKS_MAX; done++) {
-        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, done),
-                         *kept = kept_path(guest, when, done);
-        if (!rf_exists(disk))
+        rf_autofree char *kept = kept_path(guest, when, done);
+        if (!rf_exists(disks.items[done].image))
             continue;
-        if (rf_disk_place(disk, kept, err) < 0)
+        if (rf_disk_place(disks.items[done].image, kept, err) < 0)
             break;
         if (!done)
             rf_kept_describe(guest->node, guest->asked->name, kept, 0);
@@ -278,10 +282,10 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
 static int refuse_disks_of_other_node(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    rf_autofree char *boot = rf_node_image_path(guest->node, name, 0);
-    if (!guest->node->cluster || rf_image_reachable(boot))
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    if (!guest->node->cluster || rf_image_reachable(disks.items[0].image))
         return 0;
-    const char *listed = rf_cluster_guest_pool(guest->node->cluster, name);
+    const char *listed = rf_cluster_entry(guest->node->cluster, name).pool;
     if (listed && rf_owner_refuse_other(listed, name, err) < 0)
         return -1;
     return rf_owner_refuse_other(rf_profile_disk_pool(guest->asked, 0), name, err);
@@ -385,9 +389,10 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
 
 static int remove_data_disks(const rf_node_model *model, const char *name, rf_error **err)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 1; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *disk = rf_node_image_path(model, name, i), *half = rf_node_new_image_path(model, name, i);
-        if (rf_image_remove(disk, err) < 0 || rf_image_remove(half, err) < 0)
+        rf_autofree char *half = rf_node_new_image_path(model, name, i);
+        if (rf_image_remove(disks.items[i].image, err) < 0 || rf_image_remove(half, err) < 0)
             return -1;
     }
     return 0;
@@ -440,10 +445,10 @@ static int remove_firmware(const struct rf_node_guest *guest, rf_error **err)
 /* Also those that an interrupted import has left. */
 static bool has_files(const struct rf_node_guest *guest)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *disk = rf_guest_disk_at(guest, i),
-                         *half = rf_node_new_image_path(guest->node, guest->asked->name, i);
-        if (rf_exists(disk) || rf_exists(half))
+        rf_autofree char *half = rf_node_new_image_path(guest->node, guest->asked->name, i);
+        if (rf_exists(disks.items[i].path) || rf_exists(half))
             return true;
     }
     return false;
@@ -459,7 +464,8 @@ static int delete_undefined(const rf_node_model *model, const char *name, rf_err
     rf_autodomain virDomainPtr domain = NULL;
     if (rf_domain_find(connection, name, &domain, err) < 0)
         return -1;
-    rf_autofree char *disk = guest ? rf_guest_disk_path(guest) : NULL;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *disk = guest ? rf_strdup(disks.items[0].path) : NULL;
     const bool known =
         rf_cluster_guest(model->cluster, name) || (guest && (has_files(guest) || rf_guest_settled(guest)));
     if (domain || !known)
@@ -481,7 +487,8 @@ int rf_guest_delete(const rf_node_model *model, const char *name, rf_error **err
     rf_autofree char *disk = domain ? disk_of(domain) : NULL, *pool = rf_node_path(model, "%s/", RF_POOL_DIR);
     if (!domain || refuse_running(domain, err) < 0)
         return -1;
-    rf_autofree char *own = rf_node_image_path(model, name, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    const char *own = disks.items[0].image;
     if (disk && strstr(disk, RF_POOLS_DIR "/") && strcmp(disk, own) != 0 && !rf_exists(disk)) { /* its pool was lost */
         free(disk);
         disk = rf_strdup(own);

@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/uefi.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
@@ -78,17 +79,17 @@ static int mark_provisioned(const struct rf_node_guest *guest, const char *sourc
 /* The first of the guest's image files that exists, or NULL. */
 static char *existing_image(const struct rf_node_guest *guest)
 {
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *path = rf_node_image_path(guest->node, guest->asked->name, i);
-        if (rf_exists(path))
-            return RF_STEAL(path);
-    }
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
+        if (rf_exists(disks.items[i].image))
+            return rf_strdup(disks.items[i].image);
     return NULL;
 }
 
 static char *existing_disk(const struct rf_node_guest *guest)
 {
-    return rf_guest_placement(guest) == RF_GUEST_HA ? rf_guest_disk_path(guest) : existing_image(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    return rf_guest_placement(guest) == RF_GUEST_HA ? rf_strdup(disks.items[0].path) : existing_image(guest);
 }
 
 static int check_guest(const struct rf_node_guest *guest, bool replace, rf_error **err)
@@ -210,9 +211,9 @@ static int place_all(const struct rf_node_guest *guest, const struct staged *sta
     if (check_no_image(guest, err) < 0 || mark_provisioned(guest, source, err) < 0 ||
         rf_lineage_advance(guest, fork, err) < 0)
         return -1;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     while (count--) {
-        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, count);
-        if (rf_disk_place(staged->paths[count], disk, err) < 0)
+        if (rf_disk_place(staged->paths[count], disks.items[count].image, err) < 0)
             return -1;
     }
     rf_pool_refresh(guest->node);
@@ -259,11 +260,11 @@ static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const 
 /* An unrecorded image that is in the way gets another name, so it cannot be read under this one. */
 static int assign_pools(const struct rf_node_guest *guest, const struct rf_appliance *appliance, rf_error **err)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     for (size_t i = 0; i < appliance->count; i++) {
         const char *source = appliance->disks[i].path, *name = guest->asked->name;
         rf_autofree char *image = rf_pool_image(guest->node->root, rf_profile_disk_pool(guest->asked, i), name, i);
-        rf_autofree char *own = rf_node_image_path(guest->node, name, i);
-        if (source && rf_same_file(source, image) && !rf_same_file(source, own))
+        if (source && rf_same_file(source, image) && !rf_same_file(source, disks.items[i].image))
             return rf_fail(err, RF_FAILED, "%s has the name that the new disk needs; rename it first", source);
     }
     return rf_location_assign_all(guest, err);

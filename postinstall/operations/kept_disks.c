@@ -63,7 +63,7 @@ char *rf_kept_disks_newer(rf_runner *runner, const struct rf_node_guest *guest, 
                              cluster->members[i].id, name, paths, incoming->what, name,
                              strstr(paths, "-unverified-") ? ", but they may be incomplete" : "");
     }
-    const char *former = rf_json_string(rf_cluster_guest(cluster, name), "stale");
+    const char *former = rf_cluster_entry(cluster, name).former;
     return rf_cluster_member(cluster, former)
                ? rf_format("%s has not yet put aside its disks from before the failover of %s, which may have writes "
                            "that %s lacks; run 'richtfest cluster sync' there",

@@ -19,6 +19,7 @@
 #include "postinstall/libvirt/storage/relocate.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/move_journal.h"
@@ -218,11 +219,10 @@ static int copy_live(struct rf_step_env *env, struct job *job, rf_error **err)
 /* All of them, or virsh would revert the others. */
 static int lock_disks(struct job *job, rf_error **err)
 {
-    for (size_t i = 0; i < rf_guest_disk_count(job->guest); i++) {
-        rf_autofree char *path = rf_guest_disk_at(job->guest, i);
-        if (rf_image_lock(&job->locks, path, err) < 0)
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(job->guest);
+    for (size_t i = 0; i < rf_guest_disk_count(job->guest); i++)
+        if (rf_image_lock(&job->locks, disks.items[i].path, err) < 0)
             return -1;
-    }
     return 0;
 }
 
@@ -301,7 +301,7 @@ static int check_sharing(const struct job *job, rf_error **err)
     const struct rf_node_guest *guest = job->guest;
     rf_autojson json_t *target = rf_pool_load(job->root, job->request->pool);
     rf_autofree char *source = rf_location_shared(job->root, job->name);
-    if (json_object_get(rf_cluster_guest(guest->node->cluster, job->name), "ha"))
+    if (rf_cluster_entry(guest->node->cluster, job->name).ha)
         return rf_fail(err, RF_FAILED, "it is highly available; apply `ha: false` first");
     if (guest->asked->ha && !rf_pool_shared(target) && strcmp(job->request->pool, RF_MAIN_POOL) != 0)
         return rf_fail(err, RF_FAILED, "it is highly available, which needs the pool main or a shared one");
@@ -343,12 +343,12 @@ static int check_space(struct rf_step_env *env, const struct job *job, rf_error 
     rf_autopoolshare struct rf_pool_share share = {0};
     rf_autofree char *first = rf_pool_image(job->root, job->request->pool, job->name, 0);
     uint64_t bytes = 0;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(job->guest);
     for (size_t i = 0; i < rf_guest_disk_count(job->guest); i++) {
-        rf_autofree char *from = rf_guest_disk_at(job->guest, i);
         rf_autofree char *to = rf_pool_image(job->root, job->request->pool, job->name, i);
         if (moves(job, i) && rf_exists(to))
             return rf_fail(err, RF_FAILED, "%s exists already; rename or remove it", to);
-        bytes += moves(job, i) ? rf_pool_taken_by(from) : 0;
+        bytes += moves(job, i) ? rf_pool_taken_by(disks.items[i].path) : 0;
     }
     return rf_pool_need(env, job->guest->node, first, bytes, &share, err);
 }

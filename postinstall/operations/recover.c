@@ -6,6 +6,7 @@
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/cluster/refresh.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/storage/image.h"
 
@@ -23,9 +24,11 @@ int rf_recover_guests(const rf_node_model *model, struct rf_step_env *env, rf_er
     rf_autofree char *state = rf_node_path(model, RF_STATE_DIR);
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_node_guest *guest = &model->guests[i];
+        rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
         const json_t *order = json_object_get(rf_cluster_guest(model->cluster, guest->asked->name), "restore");
-        rf_autofree char *disk = rf_guest_disk_path(guest), *choice = choice_of(order);
-        if (!order || rf_guest_placement(guest) != RF_GUEST_LOST || rf_pool_may_hang(disk) || rf_exists(disk))
+        rf_autofree char *choice = choice_of(order);
+        if (!order || rf_guest_placement(guest) != RF_GUEST_LOST || rf_pool_may_hang(disks.items[0].path) ||
+            rf_exists(disks.items[0].path))
             continue;
         if (rf_restore_mark(state, guest->asked, guest->address, choice, err) < 0 ||
             rf_cluster_report_found(model->cluster, env->runner, guest->asked->name, err) < 0)

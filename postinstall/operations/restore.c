@@ -31,10 +31,10 @@
 /* The boot disk comes last, so that the guest never starts without its data disks. */
 static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error **err)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     while (count--) {
-        rf_autofree char *image = rf_partial_image(guest, count),
-                         *disk = rf_node_image_path(guest->node, guest->asked->name, count);
-        if (rf_disk_place(image, disk, err) < 0)
+        rf_autofree char *image = rf_partial_image(guest, count);
+        if (rf_disk_place(image, disks.items[count].image, err) < 0)
             return -1;
     }
     return 0;
@@ -296,7 +296,7 @@ static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **er
 {
     const struct rf_node_guest *guest = arg;
     const char *name = guest->asked->name;
-    rf_autofree char *disk = rf_guest_disk_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
     rf_autojson json_t *details = json_object();
     rf_autolock struct rf_lock held = {0};
@@ -304,7 +304,7 @@ static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **er
     const int taken = rf_guest_claim_try(guest->node, name, RF_OP_RESTORE, &held, err);
     if (taken <= 0)
         return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another process is using %s", name);
-    if (rf_exists(disk))
+    if (rf_exists(disks.items[0].path))
         return rf_partial_abandon(guest->node, name, err);
     if (rf_guest_restore(&backup, guest, &request, details, err) < 0)
         return rf_wrap(

@@ -28,6 +28,7 @@
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/snapshot_disks.h"
+#include "postinstall/model/opened.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/record.h"
@@ -228,9 +229,8 @@ static void keep_off(const rf_node_model *model, const char *name, struct rf_loc
 static int roll_back(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                      const json_t *record, char **ret_snapshot, char **ret_words, rf_error **err)
 {
-    const struct rf_guest by_name = {.name = (char *)name}; /* of one that the profile no longer has: its places */
-    const struct rf_node_guest kept = {.node = model, .asked = &by_name}, *named = rf_node_guest_named(model, name);
-    const struct rf_node_guest *guest = named ? named : &kept;
+    rf_autoopened rf_opened *opened = rf_guest_open(model, name);
+    const struct rf_node_guest *guest = opened->guest;
     int64_t taken = 0;
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autofree char *chosen = NULL, *words = rf_strdup("");
@@ -259,9 +259,8 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     if (record && rf_operation_save(model, name, NULL, err) < 0)
         return -1;
     for (size_t i = 0; i < json_array_size(disks); i++) { /* the snapshot's disk may be larger than its volume */
-        rf_autofree char *image = rf_node_image_path(model, name, i);
         rf_autoerror rf_error *why = NULL;
-        if (rf_image_prepare_growth(image, 0, &why) < 0)
+        if (rf_image_prepare_growth(opened->disks.items[i].image, 0, &why) < 0)
             tell_failure(why, &words);
     }
     tell_newer_disks(domain, json_array_size(disks), &words);

@@ -91,10 +91,9 @@ static char *return_to_copy(const struct rf_node_guest *guest, const char *stand
     if (rf_guest_placement(guest) == RF_GUEST_LOST || !rf_cluster_guest(guest->node->cluster, name))
         return rf_format("'richtfest guest failover %s' on %s", name, standby);
     bool any = false;
-    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *image = rf_node_image_path(guest->node, name, i);
-        any = any || rf_exists(image);
-    }
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++)
+        any = any || rf_exists(disks.items[i].image);
     return rf_format("'richtfest guest delete %s --with-its-disk' here (%s), and then 'richtfest guest failover %s' "
                      "on %s",
                      name,
@@ -116,7 +115,7 @@ static bool counts(const struct rf_node_guest *guest, const char *lineage, const
  * copy of the `incoming` lineage. */
 static const char *silent_standby(const struct rf_node_guest *guest, json_t *copies, const char *incoming)
 {
-    const char *standby = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name), *node, *silent = NULL;
+    const char *standby = rf_cluster_entry(guest->node->cluster, guest->asked->name).standby, *node, *silent = NULL;
     bool located = false;
     json_t *point;
     json_object_foreach(copies, node, point)
@@ -216,8 +215,8 @@ static char *disks_in_unrecorded_pool(const struct rf_node_guest *guest)
 {
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name;
-    rf_autofree char *own = rf_node_image_path(model, name, 0);
-    if (rf_guest_placement(guest) != RF_GUEST_LOST || rf_image_reachable(own))
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    if (rf_guest_placement(guest) != RF_GUEST_LOST || rf_image_reachable(disks.items[0].image))
         return NULL;
     for (size_t i = 0; i < model->profile->storage.pools_count; i++) {
         if (!model->profile->storage.pools[i].shared)
@@ -235,13 +234,14 @@ static char *disks_in_unrecorded_pool(const struct rf_node_guest *guest)
 static char *disks_in_other_pool(const struct rf_node_guest *guest, const struct rf_supersession *supersession)
 {
     const char *name = guest->asked->name;
-    rf_autofree char *own = rf_node_image_path(guest->node, name, 0), *file = rf_format("%s.qcow2", name);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autofree char *file = rf_format("%s.qcow2", name);
     rf_autojson json_t *found =
-        supersession->file || rf_image_reachable(own) ? NULL : rf_pool_files(guest->node->root, file);
+        supersession->file || rf_image_reachable(disks.items[0].image) ? NULL : rf_pool_files(guest->node->root, file);
     for (size_t i = 0; i < json_array_size(found); i++) {
         const char *path = json_string_value(json_array_get(found, i));
         rf_autofree char *pool = rf_pool_of_path(path);
-        if (strcmp(pool, rf_profile_disk_pool(guest->asked, 0)) != 0 && strcmp(path, own) != 0)
+        if (strcmp(pool, rf_profile_disk_pool(guest->asked, 0)) != 0 && strcmp(path, disks.items[0].image) != 0)
             return rf_format("%s may be a newer disk of %s, which 'richtfest guest import' reads", path, name);
     }
     return NULL;
@@ -251,7 +251,7 @@ static char *disks_in_other_pool(const struct rf_node_guest *guest, const struct
 static char *disks_in_shared_pool(const struct rf_node_guest *guest)
 {
     const char *name = guest->asked->name;
-    const char *pool = guest->node->cluster ? rf_cluster_guest_pool(guest->node->cluster, name) : NULL;
+    const char *pool = guest->node->cluster ? rf_cluster_entry(guest->node->cluster, name).pool : NULL;
     rf_autofree char *attached = rf_location_shared(guest->node->root, name);
     if (!pool || attached)
         return NULL;
@@ -259,7 +259,7 @@ static char *disks_in_shared_pool(const struct rf_node_guest *guest)
         return rf_format("pool %s is unavailable, and may have newer disks of %s", pool, name);
     rf_autojson json_t *record = rf_owner_load_complete(pool, name, NULL);
     rf_autofree char *boot = rf_pool_image(guest->node->root, pool, name, 0);
-    if (record && json_object_get(rf_cluster_guest(guest->node->cluster, name), "lost"))
+    if (record && rf_cluster_entry(guest->node->cluster, name).lost)
         return rf_format("pool %s has the current disks of %s, and 'richtfest apply --node' takes them over", pool,
                          name);
     return rf_image_on_volume(boot) || rf_image_reachable(boot) ? describe_unpublished(pool, name) : NULL;

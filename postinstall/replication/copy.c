@@ -204,7 +204,7 @@ bool rf_copy_modified(const rf_node_model *model, const json_t *point)
 bool rf_copy_unusable(const rf_node_model *model, const char *name, const json_t *point)
 {
     rf_autofree char *definition = path_in(model, name, RF_COPY_CURRENT, "record/" RF_RECORD_DOMAIN);
-    const json_t *move = json_object_get(rf_cluster_guest(model->cluster, name), "move");
+    const json_t *move = rf_cluster_entry(model->cluster, name).move;
     return !point || ((rf_copy_modified(model, point) || !rf_exists(definition)) &&
                       !rf_copy_transferring(model, name) && !rf_same(rf_json_string(move, "kind"), "increment"));
 }

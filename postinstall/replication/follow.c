@@ -13,6 +13,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/opened.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
@@ -39,10 +40,9 @@ static bool has_lost_disk(const struct rf_node_guest *guest)
     rf_autojson json_t *history = rf_history_load(guest);
     const size_t sent = rf_point_disks(json_object_get(json_object_get(history, "success"), "point"));
     bool lost = false;
-    for (size_t i = 0; i < sent && i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, i);
-        lost |= !rf_pool_may_hang(disk) && !rf_exists(disk);
-    }
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 0; i < sent && i < rf_guest_disk_count(guest); i++)
+        lost |= !rf_pool_may_hang(disks.items[i].image) && !rf_exists(disks.items[i].image);
     return lost;
 }
 
@@ -80,17 +80,16 @@ static bool superseded(const struct rf_node_guest *guest, const json_t *point)
 bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *point)
 {
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    const json_t *entry = rf_cluster_guest(model->cluster, name);
-    if (json_object_get(entry, "lost") || json_object_get(entry, "move"))
+    const struct rf_guest_entry entry = rf_cluster_entry(model->cluster, name);
+    if (entry.lost || entry.move)
         return true;
     /* Only the host releases its standby. If it is down, the copy is the newest data, whatever the profile says now. */
     const char *self = model->cluster->self->id;
-    if (point && rf_same(rf_json_string(entry, "standby"), self) && !rf_same(rf_json_string(entry, "node"), self))
+    if (point && rf_same(entry.standby, self) && !rf_same(entry.host, self))
         return true;
-    if (point && rf_same(rf_json_string(entry, "node"), self) && !json_object_get(entry, "ha") &&
-        rf_node_require_images(model, name, NULL) < 0)
+    if (point && rf_same(entry.host, self) && !entry.ha && rf_node_require_images(model, name, NULL) < 0)
         return true;
-    if (guest && !entry) /* deleted, but about to be created again, and empty */
+    if (guest && !entry.recorded) /* deleted, but about to be created again, and empty */
         return point || guest->asked->replicate.to;
     if (!guest || !guest->asked->replicate.to)
         return false;
@@ -115,13 +114,12 @@ static bool is_replaced(const rf_node_model *model, rf_runner *runner, const cha
 {
     const rf_cluster *cluster = model->cluster;
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    const char *standby = rf_copy_recorded_standby(cluster, name) ?: guest ? rf_copy_standby(guest) : NULL;
+    const char *standby = rf_cluster_entry(cluster, name).standby ?: guest ? rf_copy_standby(guest) : NULL;
     if (rf_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_complete(model, runner, name);
     if (standby)
         return rf_copy_replaced_on(cluster, runner, standby, point, rf_copy_fork_for(point, *present));
-    return !guest || json_object_get(rf_cluster_guest(cluster, name), "ha") ||
-           rf_copy_host_has_disks(guest, runner, present);
+    return !guest || rf_cluster_entry(cluster, name).ha || rf_copy_host_has_disks(guest, runner, present);
 }
 
 static int remove_copy(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
@@ -160,10 +158,8 @@ static int remove_history(const rf_node_model *model, struct rf_step_env *env, c
 /* Of a guest that has left the profile, only the files that exist count as its disks. */
 static bool has_all_data(const rf_node_model *model, rf_runner *runner, const char *name)
 {
-    const struct rf_guest asked = {.name = (char *)name};
-    const struct rf_node_guest left = {.node = model, .asked = &asked};
-    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (!rf_node_guest_named(model, name) && disks.count < rf_disk_count_recorded(&left))
+    rf_autoopened rf_opened *opened = rf_guest_open(model, name);
+    if (!opened->listed && opened->disks.count < rf_disk_count_recorded(opened->guest))
         return false;
     return rf_images_complete(model, runner, name);
 }
@@ -175,7 +171,7 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
     rf_autolock struct rf_lock lock = {0};
     rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "standby");
     rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "node", cluster->self->id);
-    if (!rf_copy_recorded_standby(cluster, name) || replicates(model, name) ||
+    if (!rf_cluster_entry(cluster, name).standby || replicates(model, name) ||
         !rf_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return 0;
     const bool here = rf_placement_of(model, name) == RF_GUEST_HERE;
@@ -192,10 +188,10 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
 
 static bool has_retired(const rf_node_model *model, const char *name, const char *former)
 {
-    rf_autofree char *disk = rf_node_image_path(model, name, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const bool moving = rf_move_has_journal(&(struct rf_move){.model = model, .name = name}, RF_MOVE_SOURCE);
     return !rf_cluster_member(model->cluster, former) ||
-           (rf_same(former, model->cluster->self->id) && !rf_image_reachable(disk) && !moving &&
+           (rf_same(former, model->cluster->self->id) && !rf_image_reachable(disks.items[0].image) && !moving &&
             !rf_pool_unmounted(model->root) && !rf_location_pooled(model->root, name));
 }
 
@@ -211,7 +207,7 @@ static int clear_former(const rf_cluster *cluster, rf_runner *runner, const char
 
 static int acknowledge_failover(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
-    const char *former = rf_json_string(rf_cluster_guest(model->cluster, name), "stale");
+    const char *former = rf_cluster_entry(model->cluster, name).former;
     if (!former || !has_retired(model, name, former))
         return 0;
     return clear_former(model->cluster, env->runner, RF_ARGV("guests", name, "stale"), former, err);
@@ -272,7 +268,7 @@ int rf_replication_follow(const rf_node_model *model, struct rf_step_env *env, r
 static bool as_recorded(const struct rf_node_guest *guest)
 {
     const char *wanted = rf_copy_standby(guest),
-               *recorded = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
+               *recorded = rf_cluster_entry(guest->node->cluster, guest->asked->name).standby;
     return wanted == recorded || rf_same(wanted, recorded);
 }
 
@@ -305,7 +301,7 @@ void rf_replication_plan_add(const rf_node_model *model, rf_plan *plan)
     static const struct rf_step_ops ops = {"replicate", announce_probe, announce_apply, announce_verify};
     for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
         const char *name = guest->asked->name, *standby = rf_copy_standby(guest);
-        const char *recorded = rf_copy_recorded_standby(model->cluster, name);
+        const char *recorded = rf_cluster_entry(model->cluster, name).standby;
         if (!rf_guest_is_local(guest) || (!standby && !recorded))
             continue;
         rf_autofree char *id = rf_format("replicate/%s", name);

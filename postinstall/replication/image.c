@@ -5,6 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/model/image_identity.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -48,10 +49,10 @@ int rf_image_create(rf_runner *runner, const char *path, uint64_t size, rf_error
 
 int rf_image_fit(rf_runner *runner, const char *path, uint64_t size, rf_error **err)
 {
-    rf_autofree char *text = NULL, *bytes = rf_format("%" PRIu64, size);
-    if (rf_run_output(runner, RF_ARGV("qemu-img", "info", "--output=json", "-f", "qcow2", path), &text, err) < 0)
+    rf_autofree char *bytes = rf_format("%" PRIu64, size);
+    rf_autojson json_t *info = rf_image_info(runner, path, false, err);
+    if (!info)
         return -1;
-    rf_autojson json_t *info = json_loads(text, 0, NULL);
     const json_t *details = json_object_get(json_object_get(info, "format-specific"), "data");
     size_t index;
     json_t *item;

@@ -31,7 +31,7 @@ static json_t *ask_others(const struct rf_node_guest *guest, rf_runner *runner, 
 
 static bool may_have_copies(const struct rf_node_guest *guest)
 {
-    return rf_copy_standby(guest) || rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
+    return rf_copy_standby(guest) || rf_cluster_entry(guest->node->cluster, guest->asked->name).standby;
 }
 
 json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner)
@@ -91,9 +91,9 @@ bool rf_copy_host_has_disks(const struct rf_node_guest *guest, rf_runner *runner
 static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runner, const char *node)
 {
     const rf_cluster *cluster = guest->node->cluster;
-    const char *name = guest->asked->name, *standby = rf_copy_recorded_standby(cluster, name);
+    const char *name = guest->asked->name, *standby = rf_cluster_entry(cluster, name).standby;
     const bool is_standby = rf_same(standby ?: guest->asked->replicate.to, node);
-    const bool former_host = rf_same(rf_json_string(rf_cluster_guest(cluster, name), "stale"), node);
+    const bool former_host = rf_same(rf_cluster_entry(cluster, name).former, node);
     if (!rf_cluster_member(cluster, node))
         return false;
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, name);
@@ -147,7 +147,7 @@ void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name;
     if (rf_copy_role(guest) != RF_COPY_STANDBY || rf_copy_transferring(model, name) ||
-        !rf_same(rf_copy_recorded_standby(model->cluster, name), model->cluster->self->id))
+        !rf_same(rf_cluster_entry(model->cluster, name).standby, model->cluster->self->id))
         return;
     rf_autojson json_t *point = rf_copy_point(model, name, NULL);
     if (rf_copy_unusable(model, name, point) && rf_pool_there(model, NULL) == 0)

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/move/source.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
@@ -28,12 +29,12 @@ int rf_target_adopt_copy(struct rf_move *move, const json_t *args, json_t **ret_
     if (!rf_same(rf_json_string(point, "id"), rf_json_string(args, "point")) || rf_copy_modified(move->model, point))
         return rf_fail(err, RF_FAILED, "the copy of %s lacks the last increment", move->name);
     rf_autofree char *bitmap = rf_point_bitmap(point), *pool = rf_node_path(move->model, RF_POOL_DIR);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(move->model, move->name);
     for (size_t i = 0; i < rf_point_disks(point); i++) {
         rf_autofree char *copy = rf_copy_disk(move->model, move->name, RF_COPY_CURRENT, i);
-        rf_autofree char *disk = rf_node_image_path(move->model, move->name, i);
         if (rf_run_argv(move->env->runner, RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", copy, bitmap), err) <
                 0 ||
-            rf_image_link(copy, disk, err) < 0)
+            rf_image_link(copy, disks.items[i].image, err) < 0)
             return -1;
     }
     return rf_copy_accept_changes(move->model, point, err) < 0 ? -1 : rf_directory_flush(pool, err);
@@ -62,10 +63,10 @@ static int stage_own_copy(const struct rf_move *move, const json_t *point)
     rf_autofree char *directory = rf_copy_record(move->model, move->name, RF_COPY_NEXT);
     if (former || !record || rf_copy_begin(move->model, move->name, 0, NULL) < 0)
         return -1;
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(move->model, move->name);
     for (size_t i = 0; i < rf_point_disks(point); i++) {
-        rf_autofree char *disk = rf_node_image_path(move->model, move->name, i);
         rf_autofree char *next = rf_copy_disk(move->model, move->name, RF_COPY_NEXT, i);
-        if (rf_image_link(disk, next, NULL) < 0)
+        if (rf_image_link(disks.items[i].image, next, NULL) < 0)
             return -1;
     }
     return rf_record_unpack(record, directory, NULL);

@@ -9,18 +9,13 @@
 
 enum { GRACE_SECONDS = 15 * 60 }; /* for the transfer itself, or a reboot of either node */
 
-const char *rf_copy_recorded_standby(const rf_cluster *cluster, const char *name)
-{
-    return rf_json_string(rf_cluster_guest(cluster, name), "standby");
-}
-
 const char *rf_copy_standby(const struct rf_node_guest *guest)
 {
     const rf_profile *profile = guest->node->profile;
     if (!guest->node->cluster || !guest->asked->replicate.to)
         return NULL;
     const char *const preferred[] = {guest->asked->replicate.to,
-                                     rf_copy_recorded_standby(guest->node->cluster, guest->asked->name),
+                                     rf_cluster_entry(guest->node->cluster, guest->asked->name).standby,
                                      rf_profile_home(profile, guest->asked)};
     for (size_t i = 0; i < RF_COUNT(preferred) + profile->cluster.nodes_count; i++) {
         const char *id = i < RF_COUNT(preferred) ? preferred[i] : profile->cluster.nodes[i - RF_COUNT(preferred)].id;

@@ -15,9 +15,6 @@ enum rf_copy_role { RF_COPY_NONE, RF_COPY_SOURCE, RF_COPY_STANDBY };
 /* The node that should keep the guest's copy; NULL if the guest is not replicated. Never its host. */
 const char *rf_copy_standby(const struct rf_node_guest *guest);
 
-/* guests.NAME.standby of the bundle, or NULL. */
-const char *rf_copy_recorded_standby(const rf_cluster *cluster, const char *name);
-
 /* This node's part in the guest's replication, and the other node; NULL for RF_COPY_NONE. */
 enum rf_copy_role rf_copy_role(const struct rf_node_guest *guest);
 const char *rf_copy_peer(const struct rf_node_guest *guest);

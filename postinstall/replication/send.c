@@ -19,6 +19,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/opened.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/delta.h"
@@ -67,10 +68,9 @@ static int keep_bitmap(const rf_node_model *model, rf_runner *runner, const char
 
 int rf_send_forget(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    rf_autoopened rf_opened *opened = rf_guest_open(model, name);
     struct rf_domain_status status;
-    if (rf_backup_source_recover(&(struct rf_node_guest){.node = model, .asked = &asked}, err) < 0 ||
-        rf_domain_status(model->libvirt, name, &status, err) < 0)
+    if (rf_backup_source_recover(opened->guest, err) < 0 || rf_domain_status(model->libvirt, name, &status, err) < 0)
         return -1;
     return status.defined ? keep_bitmap(model, runner, name, NULL, err) : 0;
 }
@@ -127,7 +127,7 @@ static int record_standby(const struct sender *sender, rf_runner *runner, rf_err
     const rf_cluster *cluster = sender->guest->node->cluster;
     rf_autojson json_t *patch = json_pack("{s:{s:{s:s}}}", "guests", sender->name, "standby", sender->standby);
     rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", sender->name, "node", cluster->self->id);
-    if (rf_same(rf_copy_recorded_standby(cluster, sender->name), sender->standby))
+    if (rf_same(rf_cluster_entry(cluster, sender->name).standby, sender->standby))
         return 0;
     return rf_cluster_update(cluster, runner, &(struct rf_cluster_update){.patch = patch, .expect = expect}, err);
 }

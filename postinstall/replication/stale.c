@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/move_journal.h"
@@ -100,9 +101,10 @@ static bool uses_disk(const json_t *definition, const char *path)
 /* The guest's record is its successor's by now. Writes after the failover do not count as newer than that one's. */
 static void describe_kept(const rf_node_model *model, const char *name, const char *prefix)
 {
-    rf_autofree char *disk = rf_node_image_path(model, name, 0), *kept = aside_path(prefix, "", disk, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    rf_autofree char *kept = aside_path(prefix, "", disks.items[0].image, 0);
     const struct rf_lineage lineage = rf_lineage_by_name(model, name);
-    if (rf_image_reachable(disk))
+    if (rf_image_reachable(disks.items[0].image))
         rf_kept_describe(model, name, kept, lineage.fork.term);
 }
 
@@ -110,9 +112,10 @@ static void describe_kept(const rf_node_model *model, const char *name, const ch
 static int save_deleted(const rf_node_model *model, const char *name, const char *prefix, size_t index, int fd,
                         rf_error **err)
 {
-    rf_autofree char *image = rf_node_image_path(model, name, index);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     rf_autofree char *from = rf_format("/proc/self/fd/%d", fd);
-    rf_autofree char *to = aside_path(prefix, rf_exists(image) ? "-deleted" : "", image, index);
+    rf_autofree char *to =
+        aside_path(prefix, rf_exists(disks.items[index].image) ? "-deleted" : "", disks.items[index].image, index);
     if (rf_image_reflink(from, to, NULL) <= 0 && rf_copy_file(from, to, 0600, NULL, NULL, err) < 0)
         return rf_wrap(err, "cannot save the deleted disk %zu that %s ran on", index + 1, name);
     return rf_disk_flush(to, err);
@@ -144,7 +147,7 @@ static int remove_domain(const rf_node_model *model, const char *name, const cha
         return 0;
     }
     rf_autojson json_t *definition = rf_definition_read(model->libvirt, name, err);
-    rf_autofree char *own = rf_node_image_path(model, name, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     if (!definition)
         return -1;
     if (rf_overlay_refuse(model, name, NULL) < 0) /* renaming its images would leave the overlays without a base */
@@ -154,7 +157,7 @@ static int remove_domain(const rf_node_model *model, const char *name, const cha
                              "%s is off, but has an external snapshot; merge its overlays into its images with "
                              "'qemu-img commit', then run 'virsh undefine --snapshots-metadata --keep-nvram %s'",
                              name, name);
-    if (!uses_disk(definition, own))
+    if (!uses_disk(definition, disks.items[0].image))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", name);
     if (rf_location_may_hang(model->root, name)) /* it must not go on answering until then */
         return rf_domain_kill(model->libvirt, name, err) < 0
@@ -177,8 +180,10 @@ static int rename_disks(const rf_node_model *model, struct rf_step_env *env, con
 {
     if (rf_location_require(model->root, name, err) < 0 || rf_owner_check(name, err) < 0)
         return -1;
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
-        rf_autofree char *disk = rf_node_image_path(model, name, i), *kept = aside_path(prefix, "", disk, i);
+        const char *disk = disks.items[i].image;
+        rf_autofree char *kept = aside_path(prefix, "", disk, i);
         rf_autofree char *copy = rf_copy_disk(model, name, RF_COPY_CURRENT, i);
         if (rf_same_file(disk, copy) && rf_remove_file(disk, err) < 0)
             return -1;
@@ -204,9 +209,10 @@ static void seed_next_point(const rf_node_model *model, const char *name)
     rf_autolock struct rf_lock lock = {0};
     if (rf_copy_lock(model, name, RF_COPY_TRANSFER, false, &lock, NULL) <= 0 || rf_copy_begin(model, name, 0, NULL) < 0)
         return;
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *disk = rf_node_image_path(model, name, i), *next = rf_copy_disk(model, name, RF_COPY_NEXT, i);
-        if (!rf_image_clones(disk) || rf_image_reflink(disk, next, NULL) <= 0)
+        rf_autofree char *next = rf_copy_disk(model, name, RF_COPY_NEXT, i);
+        if (!rf_image_clones(disks.items[i].image) || rf_image_reflink(disks.items[i].image, next, NULL) <= 0)
             return;
     }
 }
@@ -219,24 +225,22 @@ const json_t *rf_stale_deleted(const rf_cluster *cluster)
 static bool is_stale(const struct rf_move *move)
 {
     const rf_cluster *cluster = move->cluster;
-    const json_t *entry = rf_cluster_guest(cluster, move->name);
-    const char *host = rf_json_string(entry, "node"), *self = cluster->self->id;
-    if (rf_same(host, self) || json_object_get(entry, "ha") ||
-        rf_same(rf_json_string(json_object_get(entry, "move"), "to"), self) ||
+    const struct rf_guest_entry entry = rf_cluster_entry(cluster, move->name);
+    const char *host = entry.host, *self = cluster->self->id;
+    if (rf_same(host, self) || entry.ha || rf_same(entry.moving_to, self) ||
         rf_move_has_journal(move, RF_MOVE_TARGET) || rf_move_has_journal(move, RF_MOVE_SOURCE))
         return false;
     rf_autofree char *shared = rf_owner_binding(move->name); /* those disks are the new host's, and only released */
     return rf_same(rf_json_string(rf_stale_deleted(cluster), move->name), self) ||
-           (host && ((json_object_get(entry, "standby") && !shared) || rf_same(rf_json_string(entry, "stale"), self)));
+           (host && ((entry.standby && !shared) || rf_same(entry.former, self)));
 }
 
 static bool has_any_image(const rf_node_model *model, const char *name)
 {
     bool found = rf_location_pooled(model->root, name); /* its pool may be unavailable */
-    for (size_t i = 0; !found && i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *disk = rf_node_image_path(model, name, i);
-        found = rf_exists(disk);
-    }
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    for (size_t i = 0; !found && i < RF_GUEST_DISKS_MAX; i++)
+        found = rf_exists(disks.items[i].image);
     return found;
 }
 

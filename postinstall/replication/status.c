@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/model/bridges.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
@@ -110,11 +111,11 @@ static char *dependency(const json_t *paths)
 /* The synchronization that tells a former host of the failover also puts its disks aside, unless that fails. */
 static void add_unretired(const rf_node_model *model, const char *name, json_t *problems)
 {
-    const json_t *entry = rf_cluster_guest(model->cluster, name);
-    const char *former = rf_json_string(entry, "stale") ?: rf_json_string(rf_stale_deleted(model->cluster), name);
+    const struct rf_guest_entry entry = rf_cluster_entry(model->cluster, name);
+    const char *former = entry.former ?: rf_json_string(rf_stale_deleted(model->cluster), name);
     const char *self = model->cluster->self->id;
-    rf_autofree char *disk = rf_node_image_path(model, name, 0);
-    if (rf_same(former, self) && !rf_same(rf_json_string(entry, "node"), self) && rf_image_reachable(disk))
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    if (rf_same(former, self) && !rf_same(entry.host, self) && rf_image_reachable(disks.items[0].image))
         add_problem(problems, FAILS, name, "/former",
                     "%s has failed over, but its disks on this node are not put aside and may have later writes; "
                     "'sudo richtfest cluster sync' shows the cause",

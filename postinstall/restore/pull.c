@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pull_job.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/restore/live_export.h"
@@ -103,10 +104,9 @@ static bool conclude(const struct rf_backup *backup, const struct restore *resto
         return false;
     if (rf_overlay_refuse_deleted(model, restore->name, NULL) < 0) /* the file that it runs on may need the backup */
         return false;
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *disk = rf_node_image_path(model, restore->name, i);
-        rf_disk_flush(disk, NULL); /* its header, before the backup may expire */
-    }
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, restore->name);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
+        rf_disk_flush(disks.items[i].image, NULL); /* its header, before the backup may expire */
     rf_remove_file(manifest, NULL);
     if (!snapshot && rf_domain_status(model->libvirt, restore->name, &status, NULL) == 0 && status.active) {
         if (rf_domain_disk_pause(model->libvirt, restore->name) == RF_PAUSE_IO_ERROR)
@@ -188,12 +188,12 @@ static void drive_disk(rf_pull *pull, struct restore *restore, size_t index, uin
 {
     const rf_node_model *model = pull->source.backup->model;
     struct disk *disk = &restore->disks[index];
-    rf_autofree char *path = rf_node_image_path(model, restore->name, index);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, restore->name);
     rf_autofree char *snapshot = rf_restoring_disk(model, restore->name, index);
     rf_autoerror rf_error *error = NULL;
     const struct rf_pull_job job = {model->libvirt,
                                     restore->name,
-                                    path,
+                                    disks.items[index].image,
                                     .speed = speed,
                                     .start = !any_busy(pull) && may_retry(restore, disk->last_busy),
                                     .flush = rf_now() - pull->flushed > FLUSH_SECONDS};

@@ -45,7 +45,7 @@ static int announce(const rf_cluster *cluster, rf_runner *runner, const char *na
     rf_autojson json_t *patch = json_pack("{s:{s:{s:s?}}}", "guests", name, "pool", pool);
     rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "node", cluster->self->id);
     const struct rf_cluster_update update = {.patch = patch, .expect = expect, .minority = true};
-    return same(rf_cluster_guest_pool(cluster, name), pool) ? 0 : rf_cluster_update(cluster, runner, &update, err);
+    return same(rf_cluster_entry(cluster, name).pool, pool) ? 0 : rf_cluster_update(cluster, runner, &update, err);
 }
 
 /* Returns 1 if the pool lists the guest's present disks, and 0 if they cannot be listed now. The claim is taken only
@@ -73,14 +73,14 @@ static int publish(const struct rf_node_guest *guest, rf_runner *runner, bool cl
     const char *name = guest->asked->name;
     rf_autofree char *pool = rf_location_shared(model->root, name);
     if (!model->cluster || (!pool && !rf_record_exists(rf_record(model->root, RF_REC_BINDING, name)) &&
-                            !rf_cluster_guest_pool(model->cluster, name)))
+                            !rf_cluster_entry(model->cluster, name).pool))
         return 0;
     rf_autocluster rf_cluster *cluster = rf_cluster_load(model->root, err);
     if (!cluster || !rf_sharing_is_hosted(cluster, name) || has(cluster, name, "lost") ||
         !rf_cluster_confirmed(cluster))
         return cluster ? 0 : -1;
-    rf_autofree char *boot = rf_node_image_path(model, name, 0);
-    if (!pool && rf_image_reachable(boot))
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    if (!pool && rf_image_reachable(disks.items[0].image))
         return rf_record_remove(rf_record(model->root, RF_REC_BINDING, name), err) < 0
                    ? -1
                    : announce(cluster, runner, name, NULL, err);
@@ -146,9 +146,10 @@ int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **er
 {
     const char *name = guest->asked->name;
     rf_autofree char *shared = rf_location_shared(guest->node->root, name);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     for (size_t i = 0; shared && i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *path = rf_node_image_path(guest->node, name, i), *pool = rf_pool_of_path(path);
-        if (!same(pool, shared) && rf_image_reachable(path) && !is_changing(guest))
+        rf_autofree char *pool = rf_pool_of_path(disks.items[i].image);
+        if (!same(pool, shared) && rf_image_reachable(disks.items[i].image) && !is_changing(guest))
             return rf_fail(err, RF_FAILED,
                            "%s has disks in both the shared pool %s and pool %s; complete or undo their move with "
                            "'richtfest guest move %s --pool POOL'",
@@ -164,8 +165,8 @@ int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err)
     if (!rf_profile_guest_shared(model->profile, guest->asked))
         return 0;
     rf_autofree char *shared = rf_location_shared(model->root, name), *pool = rf_location_of(model->root, name, 0);
-    rf_autofree char *boot = rf_node_image_path(model, name, 0);
-    if (shared || !rf_image_reachable(boot) || is_changing(guest))
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    if (shared || !rf_image_reachable(disks.items[0].image) || is_changing(guest))
         return 0;
     return rf_fail(err, RF_FAILED,
                    "%s is in this node's pool %s; run 'richtfest guest move %s --pool %s', or change its `pool`", name,
@@ -176,7 +177,7 @@ int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err)
 static json_t *settled_record(const struct rf_node_guest *guest)
 {
     const rf_cluster *cluster = guest->node->cluster;
-    const char *name = guest->asked->name, *pool = cluster ? rf_cluster_guest_pool(cluster, name) : NULL;
+    const char *name = guest->asked->name, *pool = cluster ? rf_cluster_entry(cluster, name).pool : NULL;
     const bool here =
         pool && rf_sharing_is_hosted(cluster, name) && (!has(cluster, name, "ha") || rf_domain_process(name));
     return here && !is_changing(guest) ? rf_owner_load(pool, name, NULL) : NULL;
@@ -194,7 +195,7 @@ int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err
     const char *name = guest->asked->name;
     rf_autofree char *shared = rf_location_shared(guest->node->root, name);
     if (cluster && shared && rf_sharing_is_hosted(cluster, name) &&
-        !same(rf_cluster_guest_pool(cluster, name), shared) && !is_changing(guest))
+        !same(rf_cluster_entry(cluster, name).pool, shared) && !is_changing(guest))
         return rf_fail(err, RF_FAILED,
                        "the cluster has not recorded that %s is in this pool; run 'richtfest cluster sync'", name);
     rf_autojson json_t *record = settled_record(guest);
@@ -238,10 +239,11 @@ static int take_lost(const struct rf_node_guest *guest, const char *pool, rf_run
         return 0;
     rf_autojson json_t *record = rf_owner_load_complete(pool, name, NULL);
     rf_autojson json_t *unfinished = rf_claim_interrupted(guest->node, name);
-    rf_autofree char *boot = rf_node_image_path(guest->node, name, 0);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster || !record || !rf_sharing_is_hosted(cluster, name) || !has(cluster, name, "lost") ||
-        !rf_cluster_confirmed(cluster) || rf_image_reachable(boot) || (unfinished && !rf_operation_shared(unfinished)))
+        !rf_cluster_confirmed(cluster) || rf_image_reachable(disks.items[0].image) ||
+        (unfinished && !rf_operation_shared(unfinished)))
         return cluster ? 0 : -1;
     if (rf_sharing_take(guest->node->libvirt, pool, name, err) < 0)
         return -1;
@@ -252,7 +254,7 @@ static int take_lost(const struct rf_node_guest *guest, const char *pool, rf_run
 static int follow_hosted(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err)
 {
     const rf_node_model *model = guest->node;
-    const char *name = guest->asked->name, *pool = rf_cluster_guest_pool(model->cluster, name);
+    const char *name = guest->asked->name, *pool = rf_cluster_entry(model->cluster, name).pool;
     rf_autofree char *mover = rf_claim_holder(model, name, RF_OP_MOVE);
     if (!rf_sharing_is_hosted(model->cluster, name) || mover || rf_location_require(model->root, name, NULL) < 0)
         return 0;
@@ -263,12 +265,13 @@ static int follow_hosted(const struct rf_node_guest *guest, rf_runner *runner, r
 /* Another node took the guest over and deleted it, which placed it here again before this node had let go of it. */
 static bool was_deleted_elsewhere(const rf_node_model *model, const rf_cluster *cluster, const char *name)
 {
-    rf_autofree char *pool = rf_location_shared(model->root, name), *boot = rf_node_image_path(model, name, 0);
-    if (!pool || rf_cluster_guest_pool(cluster, name) || !rf_cluster_confirmed(cluster))
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    rf_autofree char *pool = rf_location_shared(model->root, name);
+    if (!pool || rf_cluster_entry(cluster, name).pool || !rf_cluster_confirmed(cluster))
         return false;
     rf_autojson json_t *record = rf_owner_load(pool, name, NULL);
     return record && !json_object_get(record, "images") && rf_owner_may_be_other(pool, name) &&
-           !rf_image_reachable(boot);
+           !rf_image_reachable(disks.items[0].image);
 }
 
 /* The placement of a guest that Pacemaker has started here lags behind. After a failover to a copy, replication puts

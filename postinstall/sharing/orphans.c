@@ -30,7 +30,7 @@ int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
     {
         /* A lost node may have moved its guest here before the cluster recorded that. */
-        const bool listed = rf_json_is(entry, "pool", pool) || json_object_get(entry, "lost");
+        const bool listed = rf_same(rf_guest_entry_of(entry).pool, pool) || rf_guest_entry_of(entry).lost;
         for (size_t i = 0; (listed || !rf_sharing_is_hosted(cluster, name)) && i < RF_GUEST_DISKS_MAX; i++) {
             rf_autofree char *path = rf_pool_image("", pool, name, i);
             rf_autojson json_t *file = json_string(path);
@@ -68,7 +68,7 @@ int rf_sharing_require_files(const rf_node_model *model, const char *pool, rf_er
     json_t *entry;
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
     {
-        if (rf_json_is(entry, "pool", pool) &&
+        if (rf_same(rf_guest_entry_of(entry).pool, pool) &&
             (require_files(pool, name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0))
             return -1;
     }

@@ -8,6 +8,7 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/record.h"
 #include "postinstall/storage/image.h"
@@ -177,8 +178,10 @@ int rf_owner_check(const char *guest, rf_error **err)
 json_t *rf_owner_describe(const struct rf_node_guest *guest, const char *name)
 {
     rf_autojson json_t *pool = rf_pool_load("", name), *images = json_array();
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *path = rf_node_image_path(guest->node, guest->asked->name, i), *place = rf_pool_of_path(path);
+        const char *path = disks.items[i].image;
+        rf_autofree char *place = rf_pool_of_path(path);
         rf_autofree char *image = rf_image_reachable(path) ? rf_image_target(path) : NULL;
         if (i && !image && (strcmp(place, RF_MAIN_POOL) == 0 || i >= rf_guest_disk_count(guest)))
             break;

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "base/run/command.h"
 #include "postinstall/storage/pool.h"
 
 #include <sys/stat.h>
@@ -32,6 +33,12 @@ bool rf_image_clones(const char *path);
 
 /* Reads the image's header, and on a volume its refcounts. */
 int rf_image_size(const char *path, struct rf_image_size *ret_size, rf_error **err);
+
+/* Whether the file begins with a qcow2 header. */
+bool rf_image_is_qcow2(const char *path);
+
+/* What `qemu-img info` reports of a qcow2 image; the caller owns it. Unless it may be `in_use`, its lock is taken. */
+json_t *rf_image_info(rf_runner *runner, const char *path, bool in_use, rf_error **err);
 
 /* Whether no guest has written to the image, as far as its present state shows. False if it cannot be read. */
 bool rf_image_blank(const char *path);

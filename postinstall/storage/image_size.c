@@ -57,6 +57,18 @@ static uint64_t find_end(int fd, const struct header *header)
     return 0;
 }
 
+static bool read_header(int fd, struct header *header)
+{
+    return read_at(fd, header, sizeof(*header), 0) && memcmp(header->magic, "QFI\xfb", sizeof(header->magic)) == 0;
+}
+
+bool rf_image_is_qcow2(const char *path)
+{
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    struct header header;
+    return read_header(fd, &header);
+}
+
 int rf_image_size(const char *path, struct rf_image_size *ret_size, rf_error **err)
 {
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -66,7 +78,7 @@ int rf_image_size(const char *path, struct rf_image_size *ret_size, rf_error **e
         return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
     if (S_ISBLK(status.st_mode)) /* QEMU writes past the page cache */
         posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    if (!read_at(fd, &header, sizeof(header), 0) || memcmp(header.magic, "QFI\xfb", sizeof(header.magic)) != 0)
+    if (!read_header(fd, &header))
         return rf_fail(err, RF_FAILED, "%s is not a qcow2 image", path);
     const uint64_t capacity = be64toh(header.size);
     const uint64_t length = S_ISBLK(status.st_mode) ? find_end(fd, &header) : (uint64_t)status.st_size;
@@ -92,8 +104,7 @@ bool rf_image_blank(const char *path)
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct header header;
     posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* QEMU writes past the page cache */
-    if (!read_at(fd, &header, sizeof(header), 0) || memcmp(header.magic, "QFI\xfb", sizeof(header.magic)) != 0 ||
-        header.backing_offset || be32toh(header.l1_size) > TABLE_MAX / sizeof(uint64_t))
+    if (!read_header(fd, &header) || header.backing_offset || be32toh(header.l1_size) > TABLE_MAX / sizeof(uint64_t))
         return false;
     const uint32_t bits = be32toh(header.cluster_bits);
     if (bits < CLUSTER_BITS_MIN || bits > CLUSTER_BITS_MAX || be64toh(header.incompatible) & EXTENDED_L2)
@@ -103,4 +114,18 @@ bool rf_image_blank(const char *path)
     const size_t bytes = MIN(entries, be32toh(header.l1_size)) * sizeof(uint64_t);
     rf_autofree char *table = rf_alloc(bytes + 1);
     return read_at(fd, table, bytes, be64toh(header.l1_offset)) && rf_all_zero(table, bytes);
+}
+
+json_t *rf_image_info(rf_runner *runner, const char *path, bool in_use, rf_error **err)
+{
+    rf_autofree char *text = NULL;
+    if (rf_run_output(runner,
+                      in_use ? RF_ARGV("qemu-img", "info", "--force-share", "--output=json", "-f", "qcow2", path)
+                             : RF_ARGV("qemu-img", "info", "--output=json", "-f", "qcow2", path),
+                      &text, err) < 0)
+        return NULL;
+    json_t *info = json_loads(text, 0, NULL);
+    if (!info)
+        rf_fail(err, RF_FAILED, "qemu-img info %s: the output is not JSON", path);
+    return info;
 }

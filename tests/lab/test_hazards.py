@@ -69,7 +69,8 @@ def overlay(model):
     model.host.virsh("snapshot-create-as", "box", "outside", "--disk-only", "--diskspec", "vda,snapshot=external",
                      "--diskspec", "vdd,snapshot=no")
     yield "guest start box", f"guest move box {model.standby.name}", "guest delete box --with-its-disk"
-    model.host.virsh("snapshot-delete", "box", "outside")
+    model.host.virsh("blockcommit", "box", "vda", "--active", "--pivot", "--delete")
+    model.host.virsh("snapshot-delete", "box", "outside", "--metadata")
 
 
 @contextlib.contextmanager

@@ -197,7 +197,7 @@ static int delete_guest(const char *guest, rf_error **err)
     if (release_replicas(guest, err) < 0 || rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0)
         return -1;
     rf_autofree char *attached = rf_location_shared("", guest);
-    const char *pool = attached || !node.model->cluster ? NULL : rf_cluster_guest_pool(node.model->cluster, guest);
+    const char *pool = attached || !node.model->cluster ? NULL : rf_cluster_entry(node.model->cluster, guest).pool;
     if (delete_everywhere(node.model, guest, err) < 0)
         return -1;
     if (pool)

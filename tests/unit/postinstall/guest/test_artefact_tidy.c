@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
 #include "postinstall/guest/artefact.h"
+#include "postinstall/model/disks.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #define ONES "1111111111111111111111111111111111111111111111111111111111111111"
@@ -87,7 +88,8 @@ static void a_guest_that_is_made_anew_needs_them(void **state)
     fill(&fixture);
     settle(&fixture, "box");
     settle(&fixture, "other");
-    rf_autofree char *disk = rf_guest_disk_path(&fixture.model->guests[1]);
+    rf_autofree char *disk =
+        rf_image_path((&fixture.model->guests[1])->node->root, (&fixture.model->guests[1])->asked->name, 0);
     assert_int_equal(unlink(disk), 0);
     assert_left(&fixture, "01235");
     fixture_close(&fixture);

@@ -4,6 +4,7 @@
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/disks.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #include <sched.h>
@@ -231,7 +232,7 @@ static void assert_refused(struct fixture *fixture, const char *says)
     assert_error_has(error, says);
     assert_int_equal(rf_step_disk.apply(&fixture->env, guest, &error), -1);
     assert_error_has(error, says);
-    rf_autofree char *disk = rf_guest_disk_path(guest);
+    rf_autofree char *disk = rf_image_path(guest->node->root, guest->asked->name, 0);
     rf_autofree char *kept = fixture_read(fixture, RF_STATE_GUESTS "/dc1/kept.json");
     assert_false(rf_exists(disk));
     assert_string_equal(kept, "{}");

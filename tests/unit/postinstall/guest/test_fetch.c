@@ -4,6 +4,7 @@
 #include "base/core/paths.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/fetch.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/node/status.h"
 #include "tests/unit/base/receiver.h"
 #include "tests/unit/postinstall/fixture.h"
@@ -221,7 +222,8 @@ static void the_disk_is_made_of_it(void **state)
     rf_error *error = NULL;
     assert_int_equal(rf_step_disk.apply(env, desk.guest, &error), 0);
     assert_int_equal(rf_step_disk.probe(env, desk.guest, NULL), RF_PROBE_DONE);
-    rf_autofree char *path = rf_guest_disk_path(desk.guest), *info = NULL, *known = rf_fetch_remembered(desk.guest);
+    rf_autofree char *path = rf_image_path(desk.guest->node->root, desk.guest->asked->name, 0), *info = NULL,
+                     *known = rf_fetch_remembered(desk.guest);
     assert_int_equal(rf_run_output(env->runner, RF_ARGV("qemu-img", "info", "--output=json", path), &info, NULL), 0);
     assert_non_null(strstr(info, "\"format\": \"qcow2\""));
     assert_non_null(strstr(info, "\"virtual-size\": 1073741824"));
@@ -246,7 +248,7 @@ static void a_qcow2_is_cloned(void **state)
                                  NULL),
                      0);
     assert_int_equal(rf_step_disk.apply(env, desk.guest, NULL), 0);
-    rf_autofree char *path = rf_guest_disk_path(desk.guest);
+    rf_autofree char *path = rf_image_path(desk.guest->node->root, desk.guest->asked->name, 0);
     assert_int_equal(rf_run_output(env->runner, RF_ARGV("qemu-img", "info", "--output=json", path), &info, NULL), 0);
     assert_non_null(strstr(info, "\"virtual-size\": 1073741824"));
     assert_non_null(strstr(info, "\"compat\": \"1.1\"")); /* the former can't grow any more once it has snapshots */
@@ -301,8 +303,10 @@ static void one_image_that_is_not_there_spoils_nothing(void **state)
         assert_int_equal(rf_plan_apply(plan, &fixture.env, &options, NULL, &error), -1);
         assert_int_equal(rf_error_code(error), RF_FAILED);
         assert_error_has(error, "Fetch: bad: settings.url: cannot fetch http://127.0.0.1:");
-        rf_autofree char *bad = rf_guest_disk_path(&fixture.model->guests[0]),
-                         *good = rf_guest_disk_path(&fixture.model->guests[1]);
+        rf_autofree char *bad = rf_image_path((&fixture.model->guests[0])->node->root,
+                                              (&fixture.model->guests[0])->asked->name, 0),
+                         *good = rf_image_path((&fixture.model->guests[1])->node->root,
+                                               (&fixture.model->guests[1])->asked->name, 0);
         assert_false(rf_exists(bad));
         assert_true(rf_exists(good));
     }

@@ -4,6 +4,7 @@
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/seed.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/model/disks.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #define SHA256 "aa11223344556677889900112233445566778899001122334455667788990011"
@@ -33,7 +34,7 @@ static void the_guest_gets_a_blank_disk_and_the_iso(void **state)
     const struct rf_node_guest *guest = open_guest(&fixture, BOOT_RECORD);
     assert_int_equal(rf_step_disk.apply(&fixture.env, guest, NULL), 0);
     assert_int_equal(rf_step_disk.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
-    rf_autofree char *disk = rf_guest_disk_path(guest), *map = NULL;
+    rf_autofree char *disk = rf_image_path(guest->node->root, guest->asked->name, 0), *map = NULL;
     assert_int_equal(rf_run_output(fixture.runner, RF_ARGV("qemu-img", "map", "--output=json", disk), &map, NULL), 0);
     assert_null(strstr(map, "\"data\": true"));
     for (int run = 0; run < 2; run++)
@@ -61,7 +62,7 @@ static void another_kind_of_file_is_refused(void **state)
     RF_CLEANUP(fixture_close) struct fixture fixture;
     const struct rf_node_guest *guest = open_guest(&fixture, "<html>");
     rf_autoerror rf_error *error = NULL;
-    rf_autofree char *disk = rf_guest_disk_path(guest);
+    rf_autofree char *disk = rf_image_path(guest->node->root, guest->asked->name, 0);
     assert_int_equal(rf_step_disk.apply(&fixture.env, guest, &error), -1);
     assert_error_has(error, "inner: settings.url: https://msp.example/n.iso: not a bootable ISO image");
     assert_false(rf_exists(disk));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
 #include "postinstall/health/silence.h"
+#include "postinstall/model/disks.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #define CONSOLE "/var/log/libvirt/qemu/dc1-console.log"
@@ -40,7 +41,7 @@ static void one_that_writes_is_at_work(void **state)
     struct rf_silence silence = {0};
     fixture_open(&fixture, NULL, rf_runner_dry());
     const struct rf_node_guest *guest = &fixture.model->guests[0];
-    rf_autofree char *disk = rf_guest_disk_path(guest);
+    rf_autofree char *disk = rf_image_path(guest->node->root, guest->asked->name, 0);
     rf_autodomain virDomainPtr domain = fixture_running(&fixture);
     assert_int_equal(rf_silence_break(&silence, &fixture.env, guest, 1000, NULL), 0);
     fixture_write(&fixture, disk + strlen(fixture.root), "x", 0600);

@@ -3,6 +3,7 @@
 #include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/operations/abandon.h"
@@ -56,7 +57,7 @@ static void a_live_restore_follows_its_row(void **state)
     OPEN(fixture);
     char header[4096] = "QFI\xfb";
     const uint64_t offset = htobe64(512);
-    rf_autofree char *disk = rf_node_image_path(fixture.model, "dc1", 1);
+    rf_autofree char *disk = rf_image_path(fixture.model->root, "dc1", 1);
     memcpy(header + 8, &offset, sizeof(offset));
     sprintf(header + 512, RF_RESTORING_URL RF_RESTORING_SOCKETS "/%064d.1", 7);
     fixture_write(&fixture, RF_POOL_DIR "/dc1.qcow2", "", 0600);
