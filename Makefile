@@ -200,17 +200,14 @@ asan: unit
 
 ## make docs      the generated reference pages
 docs docs-check: export RICHTFEST_RECIPES := postinstall/recipes
+GENERATED_PAGES := profile commands files preconditions
 docs: $(PROGRAM)
-	$(PROGRAM) docs profile >docs/reference/profile.md
-	$(PROGRAM) docs commands >docs/reference/commands.md
-	$(PROGRAM) docs files >docs/reference/files.md
+	set -e; for page in $(GENERATED_PAGES); do $(PROGRAM) docs $$page >docs/reference/$$page.md; done
 	$(PROGRAM) docs profile-schema >docs/reference/profile.schema.json
 
 docs-check: $(PROGRAM)
-	@$(PROGRAM) docs commands | cmp -s - docs/reference/commands.md || \
-	  { echo "docs/reference/commands.md is old: make docs"; exit 1; }
-	@$(PROGRAM) docs files | cmp -s - docs/reference/files.md || { echo "docs/reference/files.md is old: make docs"; exit 1; }
-	@$(PROGRAM) docs profile | cmp -s - docs/reference/profile.md || { echo "docs/reference/profile.md is old: make docs"; exit 1; }
+	@for page in $(GENERATED_PAGES); do $(PROGRAM) docs $$page | cmp -s - docs/reference/$$page.md || \
+	  { echo "docs/reference/$$page.md is old: make docs"; exit 1; }; done
 	@$(PROGRAM) docs profile-schema | cmp -s - docs/reference/profile.schema.json || \
 	  { echo "docs/reference/profile.schema.json is old: make docs"; exit 1; }
 

@@ -204,7 +204,7 @@ static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const 
 /* After a boot, the plan is made before the pools are connected, and so cannot read their images. */
 static bool restores_live(const struct rf_node_guest *guest, const json_t *facts)
 {
-    if (rf_location_require(guest->node->root, guest->asked->name, NULL) < 0 && rf_live_any(guest->node))
+    if (!rf_location_available(guest->node->root, guest->asked->name) && rf_live_any(guest->node))
         return true;
     return rf_guest_restoring(guest) || (rf_json_true(json_object_get(facts, "restore"), guest->asked->name) &&
                                          guest->node->profile->backup.restore == RF_RESTORE_LIVE);

@@ -29,7 +29,7 @@ bool rf_live_any(const rf_node_model *model)
     glob(pattern, 0, NULL, &manifests);
     for (size_t i = 0; i < model->guests_count; i++)
         if (rf_guest_restoring(&model->guests[i]) ||
-            (manifests.gl_pathc && rf_location_require(model->root, model->guests[i].asked->name, NULL) < 0))
+            (manifests.gl_pathc && !rf_location_available(model->root, model->guests[i].asked->name)))
             return true;
     return false;
 }

@@ -5,6 +5,7 @@
 #include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/open.h"
@@ -234,16 +235,11 @@ static int check_guest(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
     struct rf_domain_status status;
-    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
-        rf_offline_applies(guest, err) < 0 || rf_domain_status(guest->node->libvirt, name, &status, err) < 0)
+    if (rf_offline_applies(guest, err) < 0 || rf_domain_status(guest->node->libvirt, name, &status, err) < 0)
         return -1;
     if (!status.defined || !rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
-    if (rf_backup_source_recover(guest, err) < 0)
-        return -1;
-    if (rf_data_disks_listed(guest, err) < 0 || rf_guest_require_disks(guest, err) < 0)
-        return rf_wrap(err, "the backup would leave out a disk");
-    return 0;
+    return rf_backup_source_recover(guest, err) < 0 ? -1 : rf_require(guest->node, name, RF_DO_BACKUP, err);
 }
 
 /* The guest may have been started or shut down since check_guest. */

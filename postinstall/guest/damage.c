@@ -123,7 +123,7 @@ static int start_over(const rf_node_model *model, rf_runner *runner, const char 
 {
     rf_autoopened rf_opened *opened = rf_guest_open(model, name);
     const struct rf_node_guest *guest = opened->guest;
-    if (!rf_disk_loss_noted(model, name) || rf_node_require_images(model, name, NULL) < 0)
+    if (!rf_disk_loss_noted(model, name) || !rf_node_has_images(model, name))
         return 0;
     for (size_t i = 0; i < opened->disks.count; i++)
         if (rf_bitmaps_remove_all(runner, model->libvirt, name, opened->disks.items[i].image, err) < 0)
@@ -176,7 +176,7 @@ int rf_damage_check_if_suspect(const rf_node_model *model, rf_runner *runner, co
 bool rf_images_complete(const rf_node_model *model, rf_runner *runner, const char *name)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (rf_node_require_images(model, name, NULL) < 0 || rf_damage_refuse_marked(model, name, NULL) < 0 ||
+    if (!rf_node_has_images(model, name) || rf_damage_refuse_marked(model, name, NULL) < 0 ||
         rf_overlay_refuse_deleted(model, name, NULL) < 0)
         return false;
     rf_disk_replacement_detect(model, name, false);

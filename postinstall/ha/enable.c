@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/tools/qemu_img.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/data_disk.h"
@@ -140,8 +141,7 @@ static int transfer(const struct rf_ha *ha, const struct rf_replica *replica, rf
 {
     rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, false);
     struct stat before[RF_GUEST_DISKS_MAX], after;
-    if (rf_overlay_refuse(ha->model, replica->guest, err) < 0 ||
-        rf_overlay_refuse_deleted(ha->model, replica->guest, err) < 0 ||
+    if (rf_require(ha->model, replica->guest, RF_DO_ENABLE_HA, err) < 0 ||
         rf_damage_check_if_suspect(ha->model, ha->env->runner, replica->guest, err) < 0)
         return -1;
     rf_step_note(ha->env, "shutting %s down to copy its disk%s", replica->guest, disks.count > 1 ? "s" : "");
@@ -175,7 +175,7 @@ static int measure(const struct rf_ha *ha, const struct rf_node_guest *guest, st
         return rf_fail(err, RF_FAILED,
                        "DRBD replicates only the pool main; run 'richtfest guest move %s --pool main' first",
                        guest->asked->name);
-    if (rf_data_disks_listed(guest, err) < 0 ||
+    if (rf_require(ha->model, guest->asked->name, RF_DO_PREPARE_HA, err) < 0 ||
         rf_migration_check_disks(ha->model->libvirt, guest->asked->name, &disks, false, NULL, err) < 0)
         return -1;
     ret_sizes->disks = disks.count;

@@ -96,7 +96,7 @@ int rf_disk_count_record(const struct rf_node_guest *guest, rf_error **err)
 static bool has_disks_here(const struct rf_node_guest *guest)
 {
     return rf_guest_settled(guest) && rf_guest_placement(guest) == RF_GUEST_HERE &&
-           rf_location_require(guest->node->root, guest->asked->name, NULL) == 0;
+           rf_location_available(guest->node->root, guest->asked->name);
 }
 
 char *rf_disk_missing(const struct rf_node_guest *guest)

@@ -126,6 +126,11 @@ int rf_location_require(const char *root, const char *name, rf_error **err)
     return 0;
 }
 
+bool rf_location_available(const char *root, const char *name)
+{
+    return rf_location_require(root, name, NULL) == 0;
+}
+
 int rf_pool_require_listed(const char *root, const char *pool, rf_error **err)
 {
     if (is_main(pool))

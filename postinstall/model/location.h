@@ -29,7 +29,9 @@ bool rf_location_pooled(const char *root, const char *name);
 /* A shared pool in which the guest has a disk, or NULL. */
 char *rf_location_shared(const char *root, const char *name);
 
-/* Fails unless every pool of the guest is available. Until then, nobody may conclude that a disk is missing. */
+/* Whether every pool of the guest is available, and failing unless it is. Until then, nobody may conclude that a disk
+ * is missing. */
+bool rf_location_available(const char *root, const char *name);
 int rf_location_require(const char *root, const char *name, rf_error **err);
 
 /* Records a disk's pool, atomically. */

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/definition.h"
@@ -146,8 +147,6 @@ static int check_shared(const struct rf_move *move, const struct rf_node_guest *
     if (strcmp(move->request->pool ?: pool, pool) != 0)
         return rf_fail(err, RF_BAD_MACHINE, "it is in the shared pool %s; change its node and its pool one at a time",
                        pool);
-    if (rf_node_require_images(move->model, move->name, err) < 0)
-        return -1;
     if (!record)
         return rf_fail(err, RF_BAD_MACHINE,
                        "only some of its disks are in the shared pool; run 'richtfest guest move %s --pool %s' first",
@@ -165,14 +164,11 @@ static int draft(struct rf_move *move, rf_error **err)
     rf_autofree char *shared = rf_location_shared(move->model->root, move->name);
     if (!guest)
         return rf_fail(err, RF_BAD_MACHINE, "%s is not in the profile; add it again, or delete it", move->name);
-    if (rf_placement_refuse(move->model, move->name, RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
-        (shared ? check_shared(move, guest, shared, err) : choose_pools(move, guest, &pools, err)) < 0 ||
+    if ((shared ? check_shared(move, guest, shared, err) : choose_pools(move, guest, &pools, err)) < 0 ||
         rf_cluster_require_bridge(move->cluster, guest->asked, move->request->target, err) < 0 ||
         refuse_stray_disks(move, rf_guest_disk_count(guest), err) < 0)
         return -1;
     const bool settled = rf_guest_settled(guest);
-    if (settled && rf_guest_placement(guest) != RF_GUEST_HA && rf_node_require_images(move->model, move->name, err) < 0)
-        return -1;
     rf_autojson json_t *definition = settled ? rf_definition_read(move->model->libvirt, move->name, err) : NULL;
     if ((settled && !definition) || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;
@@ -211,9 +207,7 @@ static int draft(struct rf_move *move, rf_error **err)
 static int admit(struct rf_move *move, rf_error **err)
 {
     if (rf_move_check_request(move->cluster, move->request, err) < 0 ||
-        rf_overlay_refuse(move->model, move->name, err) < 0 ||
-        rf_overlay_refuse_deleted(move->model, move->name, err) < 0 ||
-        rf_disk_deletion_refuse(move->model, move->name, err) < 0)
+        rf_require(move->model, move->name, RF_DO_MOVE, err) < 0)
         return -1;
     if (move->journal || !rf_move_placed(move, move->cluster->self->id))
         return rf_fail(err, RF_BAD_MACHINE, "%s has been moved in the meantime; try again", move->name);

@@ -206,7 +206,7 @@ int rf_source_release(struct rf_move *move, rf_error **err)
 /* Gives the disks their released names, or their own again. */
 static int rename_disks(const struct rf_move *move, bool release, rf_error **err)
 {
-    if (rf_location_require(move->model->root, move->name, err) < 0)
+    if (rf_pool_there(move->model, err) < 0 || rf_location_require(move->model->root, move->name, err) < 0)
         return -1;
     for (size_t i = 0; rf_move_copies(move) && i < rf_move_disk_count(move->journal); i++) {
         rf_autofree char *disk = rf_move_disk(move, i), *released = rf_move_released_disk(move, i);
@@ -294,8 +294,7 @@ int rf_source_clean(struct rf_move *move, rf_error **err)
     if (!rf_move_flag(move, "released")) /* not this move's doing, so the disks may be the only copy */
         return rf_move_forget(move, err);
     if (has_failed_over(move)) /* replication then puts them aside */
-        return rf_pool_there(move->model, err) < 0 || rename_disks(move, false, err) < 0 ? -1
-                                                                                         : rf_move_forget(move, err);
+        return rename_disks(move, false, err) < 0 ? -1 : rf_move_forget(move, err);
     if (disable_here(move, err) < 0 || remove_released(move, err) < 0 ||
         rf_guest_records_remove(move->model->root, move->name, RF_RECORD_OBSERVED, err) < 0)
         return -1;
@@ -321,8 +320,8 @@ static int restore_here(struct rf_move *move, rf_error **err)
     if (rf_move_flag(move, "released") &&
         (reclaim(move, err) < 0 || rf_move_note(move, "released", json_false(), err) < 0))
         return -1;
-    if (rf_pool_there(move->model, err) < 0 || rename_disks(move, false, err) < 0 ||
-        rf_migration_abort(libvirt, move->name, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
+    if (rename_disks(move, false, err) < 0 || rf_migration_abort(libvirt, move->name, err) < 0 ||
+        rf_definition_write(libvirt, definition, err) < 0)
         return -1;
     const int off = await_shutdown(move, err);
     const bool start = off > 0 && rf_move_flag(move, "running") && !move->ops->shared;

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/disk_loss.h"
@@ -57,7 +58,7 @@ static char *return_to(const rf_node_model *model, const char *name, const json_
 
 static char *accept_disks(const rf_node_model *model, const char *name, rf_error **err)
 {
-    if (rf_overlay_refuse_deleted(model, name, err) < 0 || rf_disk_deletion_forget(model, name, err) < 0)
+    if (rf_require(model, name, RF_DO_ABANDON, err) < 0 || rf_disk_deletion_forget(model, name, err) < 0)
         return NULL;
     return rf_format("gave up what %s wrote to a deleted file; backups continue with its present disks\n", name);
 }

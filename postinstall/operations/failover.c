@@ -5,6 +5,7 @@
 #include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/offsite.h"
 #include "postinstall/backup/open.h"
@@ -565,7 +566,7 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
     const char *name = guest->asked->name;
     rf_autolock struct rf_lock lock = {0};
     rf_automove struct rf_move move = {.model = model, .env = env, .side = RF_MOVE_TARGET, .name = name};
-    if (rf_pool_there(model, err) < 0 || rf_move_open(&move, true, err) < 0 ||
+    if (rf_require(model, name, RF_DO_FAILOVER, err) < 0 || rf_move_open(&move, true, err) < 0 ||
         rf_copy_lock(model, name, RF_COPY_POINT, true, &lock, err) < 0)
         return NULL;
     if (rf_move_flag(&move, "arrived")) {

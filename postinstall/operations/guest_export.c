@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/source.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
@@ -78,8 +79,8 @@ static int serve_running(rf_runner *runner, const struct rf_node_guest *guest, s
     if (export->count != rf_guest_disk_count(guest))
         return rf_fail(err, RF_FAILED, "%s has disks that are not in its profile; shut it down first",
                        guest->asked->name);
-    if (rf_guest_require_disks(guest, err) < 0 || rf_backup_source_recover(guest, err) < 0 ||
-        rf_backup_source_open(&env, &export->source, err) < 0)
+    if (rf_require(guest->node, guest->asked->name, RF_DO_EXPORT_LISTED, err) < 0 ||
+        rf_backup_source_recover(guest, err) < 0 || rf_backup_source_open(&env, &export->source, err) < 0)
         return -1;
     for (size_t i = 0; export->source.live && i < export->count; i++) {
         free(export->disks[i].from);
@@ -239,7 +240,7 @@ static int sort_disks(const rf_node_model *model, const char *name, json_t *disk
                 "the export would leave out %s, which is detached; attach it to %s, or add '.kept' to its name",
                 own.items[i].image, name);
         if (!disk)
-            return rf_guest_require_disks(guest, err);
+            return rf_require(guest->node, guest->asked->name, RF_DO_EXPORT_LISTED, err);
         json_array_remove(disks, position);
         json_array_insert(disks, i, disk);
     }
@@ -264,7 +265,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     if (!disks || check_replicated(model, name, err) < 0 || sort_disks(model, name, disks, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0 || rf_damage_check(model, runner, name, err) < 0 ||
-        rf_overlay_refuse_deleted(model, name, err) < 0 || require_files(model, name, disks, err) < 0)
+        rf_require(model, name, RF_DO_EXPORT, err) < 0 || require_files(model, name, disks, err) < 0)
         return -1;
     struct rf_domain_status status;
     if (rf_domain_status(model->libvirt, name, &status, err) < 0)

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
@@ -293,10 +294,8 @@ static int refuse_disks_of_other_node(const struct rf_node_guest *guest, rf_erro
 
 int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err)
 {
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        refuse_disks_of_other_node(guest, err) < 0)
-        return -1;
-    return rf_pool_there(guest->node, err);
+    return rf_require(guest->node, guest->asked->name, RF_DO_REPLACE, err) < 0 ? -1
+                                                                               : refuse_disks_of_other_node(guest, err);
 }
 
 int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err)
@@ -478,7 +477,7 @@ static int delete_undefined(const rf_node_model *model, const char *name, rf_err
 
 int rf_guest_delete(const rf_node_model *model, const char *name, rf_error **err)
 {
-    if (rf_pool_there(model, err) < 0) /* its disk would stay, without what the node knows of it */
+    if (rf_require(model, name, RF_DO_DELETE, err) < 0)
         return -1;
     int undefined = delete_undefined(model, name, err);
     if (undefined <= 0)

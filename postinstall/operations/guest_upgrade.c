@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/http/release_feed.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/health/guest_exec.h"
@@ -50,10 +51,7 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, char **ret_answer
     const struct rf_node_guest *guest = upgrade->guest;
     rf_autoagentresult struct rf_agent_result result = {0};
     rf_autojson json_t *argv = json_pack("[s,s]", PROGRAM, "check");
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 ||
-        rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0 ||
-        rf_damage_refuse_marked(guest->node, guest->asked->name, err) < 0)
+    if (rf_require(guest->node, guest->asked->name, RF_DO_UPGRADE, err) < 0)
         return -1;
     if (rf_guest_foreign(guest))
         return rf_fail(err, RF_FAILED, "it is not built on Richtfest's base image; use its own update tools");

@@ -2,6 +2,7 @@
 #include "postinstall/operations/install_media.h"
 
 #include "base/core/file.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/disks.h"
@@ -50,9 +51,7 @@ static int check_extras(const struct rf_node_guest *guest, const struct rf_insta
     struct rf_domain_status status = {0};
     if (!media->answers && !media->drivers)
         return 0;
-    if (rf_location_require(guest->node->root, name, err) < 0 ||
-        (media->answers &&
-         (rf_guest_refuse_added_disks(guest, err) < 0 || rf_overlay_refuse(guest->node, name, err) < 0)))
+    if (media->answers && rf_require(guest->node, name, RF_DO_ANSWER_FILE, err) < 0)
         return -1;
     if (media->answers && !rf_disks_blank(guest))
         return rf_fail(

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/disk.h"
@@ -316,7 +317,7 @@ static int check_guest(const struct job *job, rf_error **err)
 {
     const struct rf_node_guest *guest = job->guest;
     const rf_node_model *model = guest->node;
-    if (check_sharing(job, err) < 0 || rf_guest_require_here(guest, err) < 0 || rf_pool_there(model, err) < 0 ||
+    if (check_sharing(job, err) < 0 || rf_guest_require_here(guest, err) < 0 ||
         rf_pool_require(job->root, job->request->pool, err) < 0 ||
         rf_pool_require_listed(job->root, job->request->pool, err) < 0)
         return -1;
@@ -328,14 +329,7 @@ static int check_guest(const struct job *job, rf_error **err)
         return rf_fail(err, RF_FAILED, "it has no disk %zu", job->request->disk);
     if (rf_domain_suspended(model->libvirt, job->name))
         return rf_fail(err, RF_FAILED, "it is suspended to disk; start it first");
-    if (rf_overlay_refuse(model, job->name, err) < 0 || rf_overlay_refuse_deleted(model, job->name, err) < 0 ||
-        rf_node_require_images(model, job->name, err) < 0 || rf_data_disks_listed(guest, err) < 0)
-        return -1;
-    if (rf_data_disks_left_profile(guest))
-        return rf_fail(err, RF_FAILED,
-                       "a removed data disk is still attached or in a snapshot; detach it, and delete the snapshots "
-                       "that include it");
-    return rf_damage_refuse_marked(model, job->name, err) < 0 ? -1 : rf_guest_require_disks(guest, err);
+    return rf_require(model, job->name, RF_DO_POOL_MOVE, err);
 }
 
 static int check_space(struct rf_step_env *env, const struct job *job, rf_error **err)

@@ -2,6 +2,7 @@
 #include "postinstall/operations/power.h"
 
 #include "base/core/memory.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/live.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/health_step.h"
@@ -34,17 +35,9 @@ static int run_step(struct rf_step_env *env, const struct rf_step_ops *ops, cons
 static int may_start(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
-        rf_pool_there(guest->node, err) < 0)
-        return -1;
-    if (highly_available(guest))
-        return 0;
-    if (!rf_guest_settled(guest))
+    if (rf_guest_placement(guest) == RF_GUEST_HERE && !rf_guest_settled(guest) && !rf_pool_unmounted(guest->node->root))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
-    rf_disk_loss_detect(guest);
-    if (rf_overlay_refuse_deleted(guest->node, name, err) < 0 || rf_disk_deletion_refuse(guest->node, name, err) < 0)
-        return -1;
-    return rf_node_require_images(guest->node, name, err) < 0 ? rf_wrap(err, "cannot start %s", name) : 0;
+    return rf_require(guest->node, name, highly_available(guest) ? RF_DO_START_HA : RF_DO_START, err);
 }
 
 /* A restore or import leaves the guest undefined. An existing definition is left to `apply`, which creates the bridges
@@ -102,8 +95,7 @@ static int power_off(const struct rf_node_guest *guest, rf_error **err)
 int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        rf_overlay_refuse_deleted(guest->node, name, err) < 0)
+    if (rf_require(guest->node, name, RF_DO_SHUTDOWN, err) < 0)
         return -1;
     if (highly_available(guest))
         return rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err);

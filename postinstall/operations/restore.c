@@ -119,7 +119,7 @@ static time_t covered_until(const struct rf_node_guest *guest, const json_t *cho
     const struct rf_fork last = rf_lineage_of(guest).fork;
     rf_autojson json_t *history = rf_history_load(guest);
     const json_t *sent = json_object_get(json_object_get(history, "success"), "point");
-    if (rf_node_require_images(guest->node, guest->asked->name, NULL) == 0 ||
+    if (rf_node_has_images(guest->node, guest->asked->name) ||
         rf_fork_later(rf_fork_of(chosen), last)) /* nothing is known of that epoch, which a repair may have begun */
         return 0;
     const time_t taken = rf_version_of(chosen).time;

@@ -5,6 +5,7 @@
 #include "base/core/ident.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/guest/after_restore.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/damage.h"
@@ -234,8 +235,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     int64_t taken = 0;
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autofree char *chosen = NULL, *words = rf_strdup("");
-    if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 || /* it may start the guest */
-        rf_snapshot_choose(domain, snapshot, &chosen, &taken, err) < 0)
+    if (!domain || rf_snapshot_choose(domain, snapshot, &chosen, &taken, err) < 0)
         return -1;
     rf_autolock struct rf_lock hold = {0};
     if (rf_placement_of(model, name) == RF_GUEST_HA && rf_agent_hold(name, &hold, err) < 0)
@@ -310,11 +310,9 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
     rf_autojson json_t *former = rf_operation_load(model->root, name);
     const char *meant = request->snapshot ?: rf_json_string(former, "snapshot");
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
-    if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        rf_overlay_refuse(model, name, err) < 0 || /* the undo snapshot would be in the overlay */
-        rf_overlay_refuse_deleted(model, name, err) < 0 || rf_damage_refuse_marked(model, name, err) < 0 ||
+    if (!domain || rf_require(model, name, RF_DO_ROLLBACK, err) < 0 ||
         rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0 ||
-        rf_snapshot_refuse_given_away(domain, chosen, err) < 0 || rf_sharing_require_leader(model, name, NULL, err) < 0)
+        rf_snapshot_refuse_given_away(domain, chosen, err) < 0)
         return -1;
     if (rf_domain_suspended(model->libvirt, name) && !request->discard_newer)
         return rf_fail(

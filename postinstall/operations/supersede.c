@@ -5,6 +5,7 @@
 #include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/offsite.h"
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/series.h"
@@ -291,8 +292,7 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
 {
     if (supersession->scheduled)
         return check_scheduled(env, guest, supersession, err);
-    if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 || /* only the images would be kept */
-        rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
+    if (rf_require(guest->node, guest->asked->name, RF_DO_DISPLACE, err) < 0)
         return -1;
     rf_autofree char *loss = unfinished_live_restore(guest) ?: disks_in_shared_pool(guest);
     if (!loss)

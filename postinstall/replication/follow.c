@@ -50,7 +50,7 @@ static bool has_lost_disk(const struct rf_node_guest *guest)
 static void note_lost_disk(const struct rf_node_guest *guest)
 {
     rf_autolock struct rf_lock claim = {0};
-    if (rf_copy_role(guest) == RF_COPY_SOURCE && rf_pool_there(guest->node, NULL) == 0 && has_lost_disk(guest) &&
+    if (rf_copy_role(guest) == RF_COPY_SOURCE && !rf_pool_unmounted(guest->node->root) && has_lost_disk(guest) &&
         rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_REPLICATE, &claim, NULL) > 0 && has_lost_disk(guest))
         rf_disk_loss_note(guest->node, guest->asked->name);
 }
@@ -73,7 +73,7 @@ static int schedule(const rf_node_model *model, struct rf_step_env *env, const c
 /* On the guest's own host, the copy is obsolete once the disk that it stands for has arrived. */
 static bool superseded(const struct rf_node_guest *guest, const json_t *point)
 {
-    return rf_node_require_images(guest->node, guest->asked->name, NULL) == 0 &&
+    return rf_node_has_images(guest->node, guest->asked->name) &&
            (!point || rf_same(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
 }
 
@@ -87,7 +87,7 @@ bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *
     const char *self = model->cluster->self->id;
     if (point && rf_same(entry.standby, self) && !rf_same(entry.host, self))
         return true;
-    if (point && rf_same(entry.host, self) && !entry.ha && rf_node_require_images(model, name, NULL) < 0)
+    if (point && rf_same(entry.host, self) && !entry.ha && !rf_node_has_images(model, name))
         return true;
     if (guest && !entry.recorded) /* deleted, but about to be created again, and empty */
         return point || guest->asked->replicate.to;

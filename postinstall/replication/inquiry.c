@@ -150,7 +150,7 @@ void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner
         !rf_same(rf_cluster_entry(model->cluster, name).standby, model->cluster->self->id))
         return;
     rf_autojson json_t *point = rf_copy_point(model, name, NULL);
-    if (rf_copy_unusable(model, name, point) && rf_pool_there(model, NULL) == 0)
+    if (rf_copy_unusable(model, name, point) && !rf_pool_unmounted(model->root))
         json_decref(ask(model->cluster, runner, guest->host, RF_COPY_LOST_VERB, name));
 }
 

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/source.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/update.h"
@@ -111,14 +112,9 @@ static int check_guest(const struct sender *sender, rf_error **err)
         return rf_fail(err, RF_FAILED, "%s is not provisioned yet; run 'richtfest apply --node' first", sender->name);
     if (!rf_pool_unmounted(guest->node->root))
         rf_disk_loss_detect(guest);
-    if (rf_node_require_images(guest->node, sender->name, NULL) < 0 &&
-        rf_overlay_refuse_deleted(guest->node, sender->name, err) < 0) /* its advice is more urgent */
+    if (rf_backup_source_recover(guest, err) < 0)
         return -1;
-    if (rf_node_require_images(guest->node, sender->name, err) < 0 || rf_backup_source_recover(guest, err) < 0)
-        return -1;
-    if (rf_data_disks_listed(guest, err) < 0 || rf_guest_require_disks(guest, err) < 0)
-        return rf_wrap(err, "the copy would leave out a disk");
-    return 0;
+    return rf_require(guest->node, sender->name, RF_DO_REPLICATE, err);
 }
 
 /* From here on, this node does not start the guest after a boot before it has heard from the others. */

@@ -95,12 +95,12 @@ static void announce_end(const struct rf_backup *backup, const struct restore *r
 static bool conclude(const struct rf_backup *backup, const struct restore *restore)
 {
     const rf_node_model *model = backup->model;
-    const bool reachable = rf_location_require(model->root, restore->name, NULL) == 0; /* asked before and after */
+    const bool reachable = rf_location_available(model->root, restore->name); /* asked before and after */
     rf_autofree char *snapshot = rf_restoring_snapshot(model, restore->name);
     rf_autofree char *manifest = rf_live_manifest_path(model, restore->export.snapshot);
     struct rf_domain_status status;
     if ((snapshot && strcmp(snapshot, restore->export.snapshot) == 0) || !reachable ||
-        rf_location_require(model->root, restore->name, NULL) < 0)
+        !rf_location_available(model->root, restore->name))
         return false;
     if (rf_overlay_refuse_deleted(model, restore->name, NULL) < 0) /* the file that it runs on may need the backup */
         return false;

@@ -213,7 +213,7 @@ int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err)
     const char *name = guest->asked->name;
     rf_autofree char *iso = rf_node_installer_path(model, name); /* a failover ejects it */
     if (!model->cluster || !rf_sharing_is_hosted(model->cluster, name) || has(model->cluster, name, "ha") ||
-        is_changing(guest) || rf_node_require_images(model, name, NULL) < 0 ||
+        is_changing(guest) || !rf_node_has_images(model, name) ||
         !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
         return 0;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
@@ -256,7 +256,7 @@ static int follow_hosted(const struct rf_node_guest *guest, rf_runner *runner, r
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name, *pool = rf_cluster_entry(model->cluster, name).pool;
     rf_autofree char *mover = rf_claim_holder(model, name, RF_OP_MOVE);
-    if (!rf_sharing_is_hosted(model->cluster, name) || mover || rf_location_require(model->root, name, NULL) < 0)
+    if (!rf_sharing_is_hosted(model->cluster, name) || mover || !rf_location_available(model->root, name))
         return 0;
     return pool && has(model->cluster, name, "lost") ? take_lost(guest, pool, runner, err)
                                                      : publish(guest, runner, false, err);

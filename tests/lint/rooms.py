@@ -31,7 +31,8 @@ FOLDERS = {
     "raid": "inventory disk array volume pool .",
     "image": "rootfs medium cache builder",
     "postinstall": "probe catalog storage model secrets network host libvirt libvirt/storage health guest cluster "
-                   "ceph sharing ha move backup restore import replication harden monitor update office node operations .",
+                   "ceph sharing admission ha move backup restore import replication harden monitor update office "
+                   "node operations .",
     "installer": "run system boot status deploy engine jobs rpc document proxmox live remote fleet "
                  "cli cli/node cli/workstation cli/cluster cli/office cli/fleet cli/storage",
 }

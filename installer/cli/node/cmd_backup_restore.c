@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "installer/cli/node/backup_command.h"
 #include "installer/run/node_lock.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/live.h"
 #include "postinstall/backup/open.h"
@@ -205,7 +206,7 @@ static int confirm_guest(const char *name, rf_error **err)
     if (rf_backup_command_open(&command, err) < 0)
         return -1;
     const struct rf_node_guest *guest = rf_backup_command_guest(&command, name, err);
-    if (!guest || rf_placement_refuse(guest->node, name, RF_PLACEMENT_AWAY, err) < 0 ||
+    if (!guest || rf_require(guest->node, name, RF_DO_CONFIRM, err) < 0 ||
         rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
         return -1;
     const int confirmed = rf_conflict_confirm(&command.backup, guest, err);

@@ -7,6 +7,7 @@
 #include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/libvirt.h"
@@ -174,10 +175,8 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     if (opened < 0)
         return -1;
     rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
-    const bool creates = !(options->list || options->delete);
-    if (!domain || (!options->list && rf_overlay_refuse_deleted(node.model, options->guest, err) < 0) ||
-        (!options->list && rf_sharing_require_leader(node.model, options->guest, NULL, err) < 0) ||
-        (creates && rf_damage_refuse_marked(node.model, options->guest, err) < 0))
+    const enum rf_action action = options->delete ? RF_DO_DELETE_SNAPSHOT : RF_DO_SNAPSHOT;
+    if (!domain || (!options->list && rf_require(node.model, options->guest, action, err) < 0))
         return -1;
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (options->delete)

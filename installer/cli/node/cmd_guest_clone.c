@@ -6,6 +6,7 @@
 #include "base/run/argv.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/model/directories.h"
@@ -44,7 +45,7 @@ static int check_copy(const struct rf_node_guest *source, const struct rf_node_g
                        "%s has its address, accounts and certificates on its disk, so a second one would "
                        "conflict with it; use --trial for an isolated copy",
                        from);
-    if (rf_location_require(copy->node->root, to, err) < 0)
+    if (rf_require(copy->node, to, RF_DO_CLONE_INTO, err) < 0)
         return -1;
     if (rf_guest_settled(copy) || !rf_disks_blank(copy))
         return rf_fail(err, RF_FAILED, "%s already has a disk; choose a new guest, or delete it first", to);
@@ -61,7 +62,7 @@ static int export(const char *name, const char *directory, rf_error **err)
     if (rf_on_node_claim(&node, name, RF_OP_EXPORT, err) < 0)
         return -1;
     const struct rf_node_guest *guest = find(node.model, name, err);
-    if (!guest || rf_guest_refuse_added_disks(guest, err) < 0) /* the copy has only the profile's disks */
+    if (!guest || rf_require(node.model, name, RF_DO_CLONE, err) < 0)
         return -1;
     rf_autofree char *missing = rf_added_devices_list(guest);
     if (missing)

@@ -6,6 +6,7 @@
 #include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/ha/release.h"
@@ -165,8 +166,7 @@ static int delete_everywhere(const rf_node_model *model, const char *guest, rf_e
     const char *host = rf_cluster_placement(model->cluster, guest);
     if (host && !rf_cluster_member(model->cluster, host))
         return rf_cluster_forget_guest(model->cluster, runner, guest, err);
-    const unsigned refused = RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_HA);
-    if (rf_placement_refuse(model, guest, refused, err) < 0 || rf_guest_delete(model, guest, err) < 0)
+    if (rf_guest_delete(model, guest, err) < 0)
         return -1;
     return rf_cluster_forget_guest(model->cluster, runner, guest, err);
 }
@@ -175,7 +175,7 @@ static int delete_everywhere(const rf_node_model *model, const char *guest, rf_e
 static int release_replicas(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0 || rf_overlay_refuse(node.model, guest, err) < 0)
+    if (rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0 || rf_require(node.model, guest, RF_DO_RELEASE, err) < 0)
         return -1;
     return rf_ha_release(node.model, guest, NULL, err);
 }

@@ -11,6 +11,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/status/disks.h"
 #include "installer/status/pools.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/replicated.h"
@@ -149,7 +150,7 @@ static int require_disks(const rf_node_model *model, const char *pool, rf_error 
     int result = rf_profile_pool(model->profile, pool)->shared ? rf_sharing_require_files(model, pool, err) : 0;
     for (size_t i = 0; result == 0 && i < json_array_size(guests); i++) {
         const char *guest = json_string_value(json_array_get(guests, i));
-        result = rf_node_require_images(model, guest, err) < 0 ? -1 : rf_disk_deletion_refuse(model, guest, err);
+        result = rf_require(model, guest, RF_DO_PRUNE, err);
     }
     return result < 0 ? rf_wrap(err, "nothing is deleted while a guest of this pool lacks a disk") : 0;
 }

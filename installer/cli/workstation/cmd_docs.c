@@ -3,6 +3,7 @@
 #include "base/core/memory.h"
 #include "installer/cli/subcommand.h"
 #include "installer/cli/workstation/manual.h"
+#include "postinstall/admission/require.h"
 #include "postinstall/catalog/recipe.h"
 #include "postinstall/model/record.h"
 
@@ -23,7 +24,8 @@ static const struct {
 } pages[] = {{"profile", rf_profile_reference},
              {"profile-schema", schema},
              {"commands", rf_command_reference},
-             {"files", rf_record_reference}};
+             {"files", rf_record_reference},
+             {"preconditions", rf_require_reference}};
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
@@ -38,13 +40,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         fputs(text, stdout);
         return RF_OK;
     }
-    return rf_say_usage(self, "expected profile, profile-schema, commands or files");
+    return rf_say_usage(self, "expected profile, profile-schema, commands, files or preconditions");
 }
 
 const struct rf_subcommand rf_cmd_docs = {
     .name = "docs",
-    .usage = "profile|profile-schema|commands|files",
-    .summary = "print the profile reference, its JSON Schema, the command reference, or the list of stored records",
+    .usage = "profile|profile-schema|commands|files|preconditions",
+    .summary = "print a generated page of the reference, or the profile's JSON Schema",
     .hidden = true,
     .run = run,
 };
