@@ -6,6 +6,7 @@
 #include "installer/run/session.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/sync.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
@@ -97,8 +98,8 @@ int rf_verb_copy_kept(const struct rf_rpc_request *request, json_t **ret_result,
 {
     (void)request;
     (void)err;
-    *ret_result = json_pack("{s:o,s:o,s:o}", "paths", rf_stale_all(), "times", rf_stale_times(), "copies",
-                            rf_copy_points(&(rf_node_model){.root = (char *)""}));
+    *ret_result = json_pack("{s:o,s:o,s:o}", "paths", rf_kept_list("", NULL, RF_KEPT_ANY), "times", rf_kept_times(""),
+                            "copies", rf_copy_points(&(rf_node_model){.root = (char *)""}));
     return 0;
 }
 

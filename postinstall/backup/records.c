@@ -68,6 +68,11 @@ static const char *stored_format(const char *files)
     return rf_exists(raw.nvram) ? "fd" : "qcow2";
 }
 
+struct rf_firmware rf_records_stored_firmware(const char *files)
+{
+    return firmware_in(files, stored_format(files));
+}
+
 struct rf_firmware rf_records_firmware(const rf_node_model *model, const char *name, const char *uuid,
                                        const char *files)
 {
@@ -119,7 +124,7 @@ int rf_records_install_firmware(const rf_node_model *model, const char *name, co
         if (rf_firmware_remove(&former, err) < 0)
             return -1;
     }
-    rf_autofirmware struct rf_firmware copy = firmware_in(files, stored_format(files));
+    rf_autofirmware struct rf_firmware copy = rf_records_stored_firmware(files);
     rf_autofirmware struct rf_firmware own = rf_records_firmware(model, name, uuid, files);
     rf_autorunner rf_runner *runner = rf_runner_real();
     return rf_firmware_copy(&copy, &own, err) < 0 ? -1 : rf_firmware_drop_snapshots(runner, &own, err);

@@ -19,7 +19,8 @@ int rf_records_install(const struct rf_node_guest *guest, const char *files, rf_
 int rf_records_install_firmware(const rf_node_model *model, const char *name, const char *uuid, const char *files,
                                 rf_error **err);
 
-/* Where that puts them. */
+/* Where they are in `files`, and where that puts them. */
+struct rf_firmware rf_records_stored_firmware(const char *files);
 struct rf_firmware rf_records_firmware(const rf_node_model *model, const char *name, const char *uuid,
                                        const char *files);
 

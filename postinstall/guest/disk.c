@@ -241,7 +241,7 @@ static int copy_base(struct rf_step_env *env, const struct rf_node_guest *guest,
 
 static int create(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
-    if (rf_location_assign(guest, 0, false, err) < 0)
+    if (rf_location_assign(guest, 0, NULL, true, err) < 0)
         return -1;
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     /* A half-written one takes room that the others need. */
@@ -301,3 +301,11 @@ static int disk_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 }
 
 const struct rf_step_ops rf_step_disk = {"disk", disk_probe, disk_apply, NULL};
+
+int rf_image_link(const char *from, const char *to, rf_error **err)
+{
+    if (rf_remove_file(to, err) < 0)
+        return -1;
+    rf_image_identity_forget(to);
+    return link(from, to) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot link %s to %s", from, to) : 0;
+}

@@ -22,3 +22,6 @@ int rf_disk_place(const char *from, const char *path, rf_error **err);
  * running guest's disk is grown through libvirt. Argument: rf_node_guest. A kill leaves ".NAME.qcow2.new" at most, which the
  * next run replaces. A new disk gets new secrets and a new seed; a settled guest gets none (rf_disk_may). */
 extern const struct rf_step_ops rf_step_disk;
+
+/* Gives the file `from` the second name `to`, replacing what has that name. */
+int rf_image_link(const char *from, const char *to, rf_error **err);

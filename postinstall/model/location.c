@@ -179,59 +179,45 @@ int rf_location_forget(const char *root, const char *name, const char *pool, rf_
 }
 
 /* A guest that was moved into or out of a shared pool keeps its disks together. */
-static char *pool_for_new_disk(const struct rf_node_guest *guest, size_t index)
+static char *pool_for_new_disk(const struct rf_node_guest *guest, size_t index, const char *pool)
 {
     rf_autofree char *shared = rf_location_shared(guest->node->root, guest->asked->name);
+    if (pool)
+        return rf_strdup(pool);
     if (index && (shared || rf_profile_guest_shared(guest->node->profile, guest->asked)))
         return rf_location_of(guest->node->root, guest->asked->name, 0);
     return rf_strdup(rf_profile_disk_pool(guest->asked, index));
 }
 
-static int keep_as_former(const char *image, const char *name, size_t index, rf_error **err)
-{
-    rf_autofree char *when = rf_time_in_name(time(NULL)), *infix = rf_disk_infix(index);
-    rf_autofree char *file = rf_format("/%s.before-%s%s.qcow2", name, when, infix);
-    rf_autofree char *kept = rf_path_in_directory_of(file, image);
-    if (rf_rename_new(image, kept) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", image, kept);
-    fprintf(stderr, "richtfest: warning: %s existed already and may have newer data; it is kept as %s\n", image, kept);
-    return 0;
-}
-
-int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool keep_stray, rf_error **err)
+int rf_location_find_stray(const struct rf_node_guest *guest, size_t index, const char *pool, char **ret_image,
+                           char **ret_stray, rf_error **err)
 {
     const char *root = guest->node->root, *name = guest->asked->name;
-    rf_autofree char *wanted = pool_for_new_disk(guest, index);
+    rf_autofree char *wanted = pool_for_new_disk(guest, index, pool);
     rf_autofree char *now = rf_location_of(root, name, index), *present = rf_pool_image(root, now, name, index);
-    rf_autofree char *image = rf_pool_image(root, wanted, name, index);
     struct rf_replica replica;
     if (is_main(wanted) || !is_main(now) || rf_exists(present) ||
         (rf_replica_find(guest->node->cluster, name, &replica) && !replica.pool))
         return 0;
     if (rf_pool_require(root, wanted, err) < 0)
         return rf_wrap(err, "cannot create disk %zu of %s", index + 1, name);
-    rf_autofree char *former = NULL;
-    if (rf_image_find_former(image, &former, err) < 0)
+    *ret_image = rf_pool_image(root, wanted, name, index);
+    return rf_image_find_former(*ret_image, ret_stray, err);
+}
+
+int rf_location_assign(const struct rf_node_guest *guest, size_t index, const char *pool, bool refuse_stray,
+                       rf_error **err)
+{
+    rf_autofree char *image = NULL, *stray = NULL;
+    if (rf_location_find_stray(guest, index, pool, &image, &stray, err) < 0)
         return -1;
-    if (former && !keep_stray)
+    rf_autofree char *wanted = image ? rf_pool_of_path(image) : NULL;
+    if (stray && refuse_stray)
         return rf_fail(err, RF_FAILED,
                        "%s exists, but this node has no record of it; import it with 'richtfest guest import', or "
                        "delete it with 'richtfest pool prune %s'",
-                       former, wanted);
-    if (former && !rf_exists(image))
-        fprintf(stderr, "richtfest: warning: %s may have newer data of %s; it is kept until 'richtfest pool prune'\n",
-                former, name);
-    if (rf_exists(image) && keep_as_former(image, name, index, err) < 0)
-        return -1;
-    return rf_location_set(root, name, index, wanted, err);
-}
-
-int rf_location_assign_all(const struct rf_node_guest *guest, rf_error **err)
-{
-    for (size_t i = 0; i < rf_guest_disk_count(guest); i++)
-        if (rf_location_assign(guest, i, true, err) < 0)
-            return -1;
-    return 0;
+                       stray, wanted);
+    return wanted ? rf_location_set(guest->node->root, guest->asked->name, index, wanted, err) : 0;
 }
 
 json_t *rf_pool_files(const char *root, const char *pattern)

@@ -43,12 +43,14 @@ int rf_location_forget(const char *root, const char *name, const char *pool, rf_
 /* The same, but the binding stays: the guest's definition still leads into the pool, which may return. */
 int rf_location_drop(const char *root, const char *name, const char *pool, rf_error **err);
 
-/* Before a disk is created: records the profile's pool, unless the disk has a place already. An unrecorded image that
- * is in the way fails the call; with `keep_stray`, it is renamed like a replaced disk instead. */
-int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool keep_stray, rf_error **err);
+/* For a disk that has no place yet and is to be created outside the main pool, in `pool` or with NULL the profile's:
+ * its future image, and the unrecorded image or volume that is in its way. Both stay NULL otherwise. */
+int rf_location_find_stray(const struct rf_node_guest *guest, size_t index, const char *pool, char **ret_image,
+                           char **ret_stray, rf_error **err);
 
-/* The same for all disks of a guest that is restored or imported. */
-int rf_location_assign_all(const struct rf_node_guest *guest, rf_error **err);
+/* Before a disk is created: records that pool. */
+int rf_location_assign(const struct rf_node_guest *guest, size_t index, const char *pool, bool refuse_stray,
+                       rf_error **err);
 
 /* `path`'s file name in the directory of `other`. Pure. */
 char *rf_path_in_directory_of(const char *path, const char *other);

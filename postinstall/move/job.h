@@ -16,8 +16,6 @@
 #include "postinstall/storage/image_lock.h"
 #include "postinstall/storage/kind.h"
 
-#define RF_MOVE_KEPT RF_POOL_DIR "/%s.before-move-" /* then the move's id: disks that its target has kept */
-
 enum rf_move_side { RF_MOVE_SOURCE, RF_MOVE_TARGET };
 
 struct rf_move {

@@ -386,19 +386,21 @@ int rf_target_arrive(struct rf_move *move, const json_t *args, json_t **ret_resu
 }
 
 /* `kept` is the beginning of the names that the disks get, or NULL to delete them. */
-static int discard_disk(const struct rf_move *move, size_t index, const char *kept, rf_error **err)
+static int discard_disks(const struct rf_move *move, const struct rf_kept *kept, rf_error **err)
 {
-    rf_autofree char *disk = rf_move_disk(move, index), *infix = rf_disk_infix(index);
-    if (!kept || !rf_exists(disk))
-        return rf_image_remove(disk, err);
-    rf_autofree char *in_main = rf_format("%s%s%s.qcow2", kept, rf_move_text(move, "id"), infix);
-    rf_autofree char *path = rf_path_in_directory_of(in_main, disk);
-    if (!index)
-        rf_kept_describe(move->model, move->name, path, 0);
-    return rf_disk_place(disk, path, err);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(move->model, move->name);
+    for (size_t i = rf_move_disk_count(move->journal); i < RF_GUEST_DISKS_MAX; i++)
+        free(RF_STEAL(disks.items[i].image));
+    if (kept && rf_exists(disks.items[0].image))
+        rf_kept_describe(kept, disks.items[0].image, 0);
+    rf_autojson json_t *stored = kept ? rf_kept_store(kept, &disks, RF_KEPT_BOOT_FIRST, err) : json_array();
+    for (size_t i = 0; stored && i < rf_move_disk_count(move->journal); i++)
+        if (rf_image_remove(disks.items[i].image, err) < 0)
+            return -1;
+    return stored ? 0 : -1;
 }
 
-static int discard(const struct rf_move *move, const char *kept, rf_error **err)
+static int discard(const struct rf_move *move, const struct rf_kept *kept, rf_error **err)
 {
     if (move->ops->pooled)
         return rf_move_detach(move, err) < 0 ? -1 : rf_move_forget(move, err);
@@ -408,9 +410,8 @@ static int discard(const struct rf_move *move, const char *kept, rf_error **err)
         return rf_move_forget(move, err);
     if (require_pools(move, err) < 0 || (!kept && remove_firmware(move, err) < 0))
         return -1;
-    for (size_t i = 0; i < rf_move_disk_count(move->journal); i++)
-        if (discard_disk(move, i, kept, err) < 0)
-            return -1;
+    if (discard_disks(move, kept, err) < 0)
+        return -1;
     rf_pool_refresh(move->model);
     return rf_location_forget(move->model->root, move->name, NULL, err) < 0 ? -1 : rf_move_forget(move, err);
 }
@@ -427,8 +428,9 @@ int rf_target_discard(struct rf_move *move, const json_t *args, json_t **ret_res
     const bool complete = state == RF_PEER_PAUSED || (state == RF_PEER_RECEIVING && received);
     const bool was_complete = complete || received || (state == RF_PEER_NOTHING && move->ops->live);
     const bool keep = rf_json_true(args, "keep") || (was_complete && rf_json_true(args, "source_lost"));
-    rf_autofree char *kept = rf_node_path(move->model, RF_MOVE_KEPT "%s", move->name, complete ? "" : "unverified-");
-    return state < 0 ? -1 : discard(move, keep ? kept : NULL, err);
+    rf_autofree char *stamp = rf_format("%s%s", complete ? "" : RF_KEPT_UNVERIFIED, rf_move_text(move, "id"));
+    const struct rf_kept kept = rf_kept_named(move->model, move->name, RF_KEPT_MOVE, stamp);
+    return state < 0 ? -1 : discard(move, keep ? &kept : NULL, err);
 }
 
 int rf_target_recover(struct rf_move *move, rf_error **err)

@@ -45,8 +45,6 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define KEPT_INFIX ".before-"
-
 /* The names that domain_xml.c gives a guest's own disk, by its drivers. */
 static bool own_disk(const char *target)
 {
@@ -208,74 +206,27 @@ static int find_off(const struct rf_node_guest *guest, virDomainPtr *ret_domain,
     return *ret_domain ? refuse_running(*ret_domain, err) : -1;
 }
 
-static char *kept_path(const struct rf_node_guest *guest, const char *when, size_t index)
-{
-    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
-    rf_autofree char *infix = rf_disk_infix(index);
-    rf_autofree char *file = rf_format("/%s" KEPT_INFIX "%s%s.qcow2", guest->asked->name, when, infix);
-    return rf_path_in_directory_of(file, disks.items[index].image);
-}
-
-static void bring_back(const struct rf_node_guest *guest, const char *when, size_t count)
-{
-    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
-    while (count--) {
-        rf_autofree char *kept = kept_path(guest, when, count);
-        rf_disk_place(kept, disks.items[count].image, NULL);
-    }
-}
-
-/* Names have whole seconds, and two replacements may fall into one. */
-static char *unused_time(const struct rf_node_guest *guest)
-{
-    for (time_t when = time(NULL);; when++) {
-        rf_autofree char *text = rf_time_in_name(when);
-        bool used = false;
-        for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-            rf_autofree char *kept = kept_path(guest, text, i);
-            used |= rf_exists(kept);
-        }
-        if (!used)
-            return RF_STEAL(text);
-    }
-}
-
-/* Renames its disks, because the new ones may be the wrong ones. No guest's name has a dot, so the names are no other
- * guest's. The boot disk goes first, so that a kill leaves no guest that starts with some of its disks. */
+/* Renames its disks, because the new ones may be the wrong ones. */
 static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char **ret_kept, rf_error **err)
 {
-    rf_autojson json_t *added = rf_added_devices(guest, domain);
-    rf_autofree char *when = unused_time(guest), *lost = rf_added_devices_lost(guest, added, NULL);
-    rf_autofree char *all = NULL;
+    const struct rf_kept set = rf_kept_new(guest->node, guest->asked->name, RF_KEPT_REPLACED);
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
-    rf_autofree char *first = kept_path(guest, when, 0);
-    size_t done = 0;
-    if (domain &&
-        !rf_exists(
-            disks.items[0].image)) /* it may have been renamed, and its UEFI variables and TPM state are still here */
-        rf_kept_describe(guest->node, guest->asked->name, first, 0);
-    for (; done < RF_GUEST_DISKS_MAX; done++) {
-        rf_autofree char *kept = kept_path(guest, when, done);
-        if (!rf_exists(disks.items[done].image))
-            continue;
-        if (rf_disk_place(disks.items[done].image, kept, err) < 0)
-            break;
-        if (!done)
-            rf_kept_describe(guest->node, guest->asked->name, kept, 0);
-        rf_append(&all, "%s%s", all ? ", " : "", kept);
-    }
-    if (done < RF_GUEST_DISKS_MAX || (domain && undefine(domain, err) < 0)) { /* its snapshots went with the disks */
-        bring_back(guest, when, done);
+    rf_autojson json_t *added = rf_added_devices(guest, domain);
+    rf_autofree char *lost = rf_added_devices_lost(guest, added, NULL);
+    /* A missing boot disk may have been renamed, and its UEFI variables and TPM state are still here. */
+    if (domain || rf_exists(disks.items[0].image))
+        rf_kept_describe(&set, disks.items[0].image, 0);
+    rf_autojson json_t *kept = rf_kept_store(&set, &disks, RF_KEPT_BOOT_FIRST, err);
+    if (!kept || (domain && undefine(domain, err) < 0)) { /* its snapshots went with the disks */
+        rf_kept_bring_back(&set, &disks);
         return -1;
     }
-    for (size_t i = 0; i < done; i++) { /* a shared pool's files are open to all */
-        rf_autofree char *kept = kept_path(guest, when, i);
-        if (!rf_image_on_volume(kept))
-            chmod(kept, 0600);
-    }
+    for (size_t i = 0; i < json_array_size(kept); i++) /* a shared pool's files are open to all */
+        if (!rf_image_on_volume(json_string_value(json_array_get(kept, i))))
+            chmod(json_string_value(json_array_get(kept, i)), 0600);
     if (lost)
         fprintf(stderr, "richtfest: warning: %s\n", lost);
-    *ret_kept = RF_STEAL(all);
+    *ret_kept = rf_json_join(kept, ", ");
     return 0;
 }
 
@@ -322,8 +273,7 @@ int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, r
 
 char *rf_guest_kept_disks(const rf_node_model *model, const char *name)
 {
-    rf_autofree char *pattern = rf_format("%s" KEPT_INFIX "*.qcow2", name);
-    rf_autojson json_t *paths = rf_pool_files(model->root, pattern);
+    rf_autojson json_t *paths = rf_kept_list(model->root, name, RF_KEPT_ANY);
     return rf_json_join(paths, "\n");
 }
 

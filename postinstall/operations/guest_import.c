@@ -8,6 +8,7 @@
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/exported_firmware.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/import/appliance.h"
 #include "postinstall/import/convert.h"
 #include "postinstall/import/disk_parts.h"
@@ -267,7 +268,7 @@ static int assign_pools(const struct rf_node_guest *guest, const struct rf_appli
         if (source && rf_same_file(source, image) && !rf_same_file(source, disks.items[i].image))
             return rf_fail(err, RF_FAILED, "%s has the name that the new disk needs; rename it first", source);
     }
-    return rf_location_assign_all(guest, err);
+    return rf_kept_make_way(guest, NULL, err);
 }
 
 int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *const *files, char **ret_kept,
@@ -297,7 +298,7 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
 
 int rf_guest_create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
 {
-    if (rf_location_assign(guest, 0, false, err) < 0)
+    if (rf_location_assign(guest, 0, NULL, true, err) < 0)
         return -1;
     RF_CLEANUP(staged_clear) struct staged staged = {{rf_node_new_image_path(guest->node, guest->asked->name, 0)}};
     if (rf_disk_create_empty(runner, staged.paths[0], guest->disk, err) < 0)

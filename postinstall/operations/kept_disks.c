@@ -2,34 +2,24 @@
 #include "postinstall/operations/kept_disks.h"
 
 #include "base/core/memory.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/stale.h"
 
 #include <string.h>
 
-static const char *file_name(const char *path)
-{
-    return strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
-}
-
 /* Disks that a restore or import has replaced were given up by that command, and raise no alert. */
 static bool was_left_behind(const char *path, const char *name)
 {
-    static const char *const causes[] = {"failover", "copy", "move"};
-    bool found = false;
-    for (size_t i = 0; !found && i < RF_COUNT(causes); i++) {
-        rf_autofree char *prefix = rf_format("%s.before-%s-", name, causes[i]);
-        found = rf_starts_with(file_name(path), prefix);
-    }
-    return found;
+    struct rf_image_name image;
+    return rf_image_name_parse(path, &image) && rf_same(image.guest, name) && image.cause != RF_KEPT_REPLACED;
 }
 
-/* "crm.before-copy-TIME.qcow2" and "crm.before-copy-TIME.disk2.qcow2" are one set. */
 static bool is_imported(const char *path, const char *file)
 {
-    const char *imported = file ? file_name(file) : "", *suffix = strstr(imported, ".qcow2");
-    return suffix && strstr(imported, ".before-") &&
-           strncmp(file_name(path), imported, (size_t)(suffix - imported) + 1) == 0;
+    struct rf_image_name image, imported;
+    return file && rf_image_name_parse(path, &image) && rf_image_name_parse(file, &imported) &&
+           rf_same(image.stem, imported.stem);
 }
 
 static char *newer_on(rf_runner *runner, const struct rf_node_guest *guest, const struct rf_cluster_member *member,
@@ -38,7 +28,7 @@ static char *newer_on(rf_runner *runner, const struct rf_node_guest *guest, cons
     const rf_cluster *cluster = guest->node->cluster;
     const time_t since = incoming->version.time ?: incoming->file_time;
     rf_autojson json_t *times =
-        member == cluster->self ? rf_stale_times() : rf_copies_kept_times(cluster, runner, member->id);
+        member == cluster->self ? rf_kept_times("") : rf_copies_kept_times(cluster, runner, member->id);
     char *paths = NULL;
     const char *path;
     json_t *written;

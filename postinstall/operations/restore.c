@@ -9,6 +9,7 @@
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/ha/disable.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/pool.h"
@@ -273,7 +274,7 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
     }
     rf_autojson json_t *record = draft(backup, guest, request, former, err);
     const bool resumed = rf_operation_of(former) == RF_OP_RESTORE && json_object_get(former, "epoch");
-    if (!record || (!resumed && rf_location_assign_all(guest, err) < 0) ||
+    if (!record || (!resumed && rf_kept_make_way(guest, NULL, err) < 0) ||
         rf_operation_save(guest->node, guest->asked->name, record, err) < 0)
         return -1;
     rf_ha_share_state(guest->node, guest->asked->name);

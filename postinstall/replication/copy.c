@@ -5,7 +5,9 @@
 #include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/backup/records.h"
 #include "postinstall/guest/damage.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/model/newest.h"
 #include "postinstall/model/record.h"
 #include "postinstall/replication/image.h"
@@ -251,27 +253,35 @@ struct rf_fork rf_copy_fork_for(const json_t *point, struct rf_lineage lineage)
     return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
 }
 
+struct rf_guest_disks rf_copy_disks(const rf_node_model *model, const char *name)
+{
+    struct rf_guest_disks disks = {0};
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
+        disks.items[i].image = rf_copy_disk(model, name, RF_COPY_CURRENT, i);
+    return disks;
+}
+
 int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_lineage present,
                    rf_error **err)
 {
     rf_autojson json_t *point = rf_copy_held(model, name);
     const struct rf_version version = rf_version_of(point);
-    rf_autofree char *when = rf_time_in_name(version.time), *pool = rf_node_path(model, RF_POOL_DIR);
     if (!point || !rf_version_left_behind(version, rf_copy_fork_for(point, present)))
         return 0;
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_CURRENT, i), *infix = rf_disk_infix(i);
-        rf_autofree char *kept = rf_node_path(model, RF_COPY_KEPT "%s%s.qcow2", name, when, infix);
-        if (!rf_exists(disk))
-            continue;
-        if (!rf_same_file(disk, kept) && rf_image_link(disk, kept, err) < 0)
-            return -1;
-        rf_step_note(env, "the copy of %s has writes that the guest lacks, and is kept as %s", name, kept);
-    }
-    rf_autofree char *record = rf_node_path(model, RF_COPY_KEPT "%s." RF_LINEAGE_FILE, name, when);
+    rf_autofree char *when = rf_time_in_name(version.time), *pool = rf_node_path(model, RF_POOL_DIR "/");
+    rf_autofree char *record = rf_copy_record(model, name, RF_COPY_CURRENT);
+    const struct rf_kept set = rf_kept_named(model, name, RF_KEPT_COPY, when);
+    rf_autodisks struct rf_guest_disks disks = rf_copy_disks(model, name);
+    rf_autofirmware struct rf_firmware firmware = rf_records_stored_firmware(record);
     struct rf_lineage lineage = rf_lineage_named(rf_json_string(point, "lineage"));
     lineage.fork = rf_fork_of(point);
-    return rf_lineage_save(&lineage, name, record, err) < 0 || rf_directory_flush(pool, err) < 0 ? -1 : 1;
+    rf_autojson json_t *kept = rf_kept_describe_as(&set, pool, &lineage, &firmware, err) < 0
+                                   ? NULL
+                                   : rf_kept_store(&set, &disks, RF_KEPT_LINKED, err);
+    for (size_t i = 0; i < json_array_size(kept); i++)
+        rf_step_note(env, "the copy of %s has writes that the guest lacks, and is kept as %s", name,
+                     json_string_value(json_array_get(kept, i)));
+    return kept ? 1 : -1;
 }
 
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err)

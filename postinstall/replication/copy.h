@@ -8,12 +8,12 @@
 #include "base/core/json.h"
 #include "base/core/lock.h"
 #include "base/run/step.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/node.h"
 
 #define RF_COPIES_DIR RF_POOL_DIR "/copies"
 #define RF_COPY_RUN_DIR RF_RUN_DIR "/replication"
-#define RF_COPY_KEPT RF_POOL_DIR "/%s.before-copy-" /* then the copy's time */
 
 enum rf_copy_slot { RF_COPY_CURRENT, RF_COPY_NEXT };
 
@@ -21,6 +21,9 @@ enum rf_copy_slot { RF_COPY_CURRENT, RF_COPY_NEXT };
 char *rf_copy_directory(const rf_node_model *model, const char *name, enum rf_copy_slot slot);
 char *rf_copy_disk(const rf_node_model *model, const char *name, enum rf_copy_slot slot, size_t index);
 char *rf_copy_record(const rf_node_model *model, const char *name, enum rf_copy_slot slot);
+
+/* The images that the current copy may have. */
+struct rf_guest_disks rf_copy_disks(const rf_node_model *model, const char *name);
 
 /* Fails unless `point` describes a point of guest `name` in a format that this release knows. Pure. */
 int rf_point_check(const json_t *point, const char *name, rf_error **err);
@@ -48,7 +51,7 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
 struct rf_fork rf_copy_fork_for(const json_t *point, struct rf_lineage lineage);
 
 /* Call it before the current copy is replaced or deleted. If the copy has writes that the guest's `present` history
- * lacks, gives its disks names in the pool (RF_COPY_KEPT) and returns 1. The caller holds RF_COPY_POINT. Repeatable. */
+ * lacks, gives its disks names in the pool, as a kept set, and returns 1. The caller holds RF_COPY_POINT. Repeatable. */
 int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_lineage present,
                    rf_error **err);
 

@@ -71,11 +71,3 @@ int rf_image_fit(rf_runner *runner, const char *path, uint64_t size, rf_error **
         return 0;
     return run_slow(runner, RF_ARGV("qemu-img", "resize", "-q", "--shrink", "-f", "qcow2", path, bytes), err);
 }
-
-int rf_image_link(const char *from, const char *to, rf_error **err)
-{
-    if (rf_remove_file(to, err) < 0)
-        return -1;
-    rf_image_identity_forget(to);
-    return link(from, to) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot link %s to %s", from, to) : 0;
-}

@@ -17,6 +17,3 @@ int rf_image_create(rf_runner *runner, const char *path, uint64_t size, rf_error
 
 /* Removes the bitmaps and snapshots of an image that was a guest's disk, and resizes it to `size` bytes. */
 int rf_image_fit(rf_runner *runner, const char *path, uint64_t size, rf_error **err);
-
-/* Gives the file `from` the second name `to`, replacing what has that name. */
-int rf_image_link(const char *from, const char *to, rf_error **err);

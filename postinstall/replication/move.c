@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/move/source.h"

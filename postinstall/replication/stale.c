@@ -32,60 +32,6 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define ASIDE RF_POOL_DIR "/%s.before-failover-" /* among the names that `guest import` and a restore keep */
-
-/* `prefix` is in the main pool, and stands for that name in each pool. */
-static json_t *matching(const char *prefix)
-{
-    const char *file = strrchr(prefix, '/') + 1;
-    rf_autofree char *root = rf_format("%.*s", (int)(strstr(prefix, RF_POOL_DIR) - prefix), prefix);
-    rf_autofree char *pattern = rf_format("%s*.qcow2", file);
-    return rf_pool_files(root, pattern);
-}
-
-/* A disk is renamed within its pool. */
-static char *aside_path(const char *prefix, const char *mark, const char *disk, size_t index)
-{
-    rf_autofree char *infix = rf_disk_infix(index), *path = rf_format("%s%s%s.qcow2", prefix, mark, infix);
-    return rf_path_in_directory_of(path, disk);
-}
-
-json_t *rf_stale_disks(const rf_node_model *model, const char *name)
-{
-    rf_autofree char *prefix = rf_node_path(model, ASIDE, name);
-    return matching(prefix);
-}
-
-json_t *rf_stale_copies(const rf_node_model *model, const char *name)
-{
-    rf_autofree char *prefix = rf_node_path(model, RF_COPY_KEPT, name);
-    return matching(prefix);
-}
-
-json_t *rf_stale_moved(const rf_node_model *model, const char *name)
-{
-    rf_autofree char *prefix = rf_node_path(model, RF_MOVE_KEPT, name);
-    return matching(prefix);
-}
-
-json_t *rf_stale_all(void)
-{
-    return matching(RF_POOL_DIR "/*.before-");
-}
-
-json_t *rf_stale_times(void)
-{
-    rf_autojson json_t *paths = rf_stale_all();
-    json_t *times = json_object();
-    for (size_t i = 0; i < json_array_size(paths); i++) {
-        const char *path = json_string_value(json_array_get(paths, i));
-        struct stat status;
-        if (path && rf_image_stat(path, &status) == 0)
-            json_object_set_new(times, path, json_integer(status.st_mtime));
-    }
-    return times;
-}
-
 static bool uses_disk(const json_t *definition, const char *path)
 {
     rf_autoxml xmlDoc *document = rf_xml_parse("domain", rf_json_string(definition, "domain"), NULL);
@@ -99,30 +45,30 @@ static bool uses_disk(const json_t *definition, const char *path)
 }
 
 /* The guest's record is its successor's by now. Writes after the failover do not count as newer than that one's. */
-static void describe_kept(const rf_node_model *model, const char *name, const char *prefix)
+static void describe_kept(const rf_node_model *model, const char *name, const struct rf_kept *set)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    rf_autofree char *kept = aside_path(prefix, "", disks.items[0].image, 0);
-    const struct rf_lineage lineage = rf_lineage_by_name(model, name);
     if (rf_image_reachable(disks.items[0].image))
-        rf_kept_describe(model, name, kept, lineage.fork.term);
+        rf_kept_describe(set, disks.items[0].image, rf_lineage_by_name(model, name).fork.term);
 }
 
 /* A file that took the deleted one's name gets the ordinary name among the kept disks. */
-static int save_deleted(const rf_node_model *model, const char *name, const char *prefix, size_t index, int fd,
+static int save_deleted(const rf_node_model *model, const char *name, const struct rf_kept *set, size_t index, int fd,
                         rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     rf_autofree char *from = rf_format("/proc/self/fd/%d", fd);
-    rf_autofree char *to =
-        aside_path(prefix, rf_exists(disks.items[index].image) ? "-deleted" : "", disks.items[index].image, index);
+    struct rf_kept own = *set;
+    if (rf_exists(disks.items[index].image))
+        strncat(own.stem, "-deleted", sizeof(own.stem) - strlen(own.stem) - 1);
+    rf_autofree char *to = rf_kept_path(&own, disks.items[index].image, index);
     if (rf_image_reflink(from, to, NULL) <= 0 && rf_copy_file(from, to, 0600, NULL, NULL, err) < 0)
         return rf_wrap(err, "cannot save the deleted disk %zu that %s ran on", index + 1, name);
     return rf_disk_flush(to, err);
 }
 
 /* A deleted file that the guest runs on would vanish with its QEMU. */
-static int power_off(const rf_node_model *model, const char *name, const char *prefix, rf_error **err)
+static int power_off(const rf_node_model *model, const char *name, const struct rf_kept *set, rf_error **err)
 {
     int deleted[RF_GUEST_DISKS_MAX];
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
@@ -131,19 +77,19 @@ static int power_off(const rf_node_model *model, const char *name, const char *p
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofd int fd = deleted[i];
         if (fd >= 0 && result == 0)
-            result = save_deleted(model, name, prefix, i, fd, err);
+            result = save_deleted(model, name, set, i, fd, err);
     }
     return result;
 }
 
 /* There is no orderly shutdown: it would go on answering on the address that the current guest has. */
-static int remove_domain(const rf_node_model *model, const char *name, const char *prefix, rf_error **err)
+static int remove_domain(const rf_node_model *model, const char *name, const struct rf_kept *set, rf_error **err)
 {
     struct rf_domain_status status;
     if (rf_domain_status(model->libvirt, name, &status, err) < 0)
         return -1;
     if (!status.defined && !status.active) {
-        describe_kept(model, name, prefix);
+        describe_kept(model, name, set);
         return 0;
     }
     rf_autojson json_t *definition = rf_definition_read(model->libvirt, name, err);
@@ -163,44 +109,36 @@ static int remove_domain(const rf_node_model *model, const char *name, const cha
         return rf_domain_kill(model->libvirt, name, err) < 0
                    ? -1
                    : rf_fail(err, RF_FAILED, "%s is off, but its pool is unavailable", name);
-    if (power_off(model, name, prefix, err) < 0)
+    if (power_off(model, name, set, err) < 0)
         return -1;
-    describe_kept(model, name, prefix);
+    describe_kept(model, name, set);
     return rf_definition_forget(model->libvirt, name, err);
 }
 
-static char *aside_prefix(const rf_node_model *model, const char *name)
-{
-    rf_autofree char *when = rf_time_in_name(time(NULL));
-    return rf_node_path(model, ASIDE "%s", name, when);
-}
-
-static int rename_disks(const rf_node_model *model, struct rf_step_env *env, const char *name, const char *prefix,
-                        rf_error **err)
+static int rename_disks(const rf_node_model *model, struct rf_step_env *env, const char *name,
+                        const struct rf_kept *set, rf_error **err)
 {
     if (rf_location_require(model->root, name, err) < 0 || rf_owner_check(name, err) < 0)
         return -1;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
-        const char *disk = disks.items[i].image;
-        rf_autofree char *kept = aside_path(prefix, "", disk, i);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *copy = rf_copy_disk(model, name, RF_COPY_CURRENT, i);
-        if (rf_same_file(disk, copy) && rf_remove_file(disk, err) < 0)
+        if (rf_same_file(disks.items[i].image, copy) && rf_remove_file(disks.items[i].image, err) < 0)
             return -1;
-        if (!rf_exists(disk))
-            continue;
-        if (rf_disk_place(disk, kept, err) < 0)
-            return -1;
-        rf_step_note(env, "the former disk of %s is kept as %s", name, kept);
     }
+    rf_autojson json_t *kept = rf_kept_store(set, &disks, RF_KEPT_BOOT_LAST, err);
+    if (!kept)
+        return -1;
+    for (size_t i = 0; i < json_array_size(kept); i++)
+        rf_step_note(env, "the former disk of %s is kept as %s", name, json_string_value(json_array_get(kept, i)));
     rf_pool_refresh(model);
     return rf_move_journal_discard(model, name, err) < 0 ? -1 : rf_location_forget(model->root, name, NULL, err);
 }
 
 int rf_stale_put_aside(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
-    rf_autofree char *prefix = aside_prefix(model, name);
-    return remove_domain(model, name, prefix, err) < 0 ? -1 : rename_disks(model, env, name, prefix, err);
+    const struct rf_kept set = rf_kept_new(model, name, RF_KEPT_FAILOVER);
+    return remove_domain(model, name, &set, err) < 0 ? -1 : rename_disks(model, env, name, &set, err);
 }
 
 /* Most blocks are still equal, so the first comparison sends little. Without the clones it sends everything. */
@@ -246,7 +184,7 @@ static bool has_any_image(const rf_node_model *model, const char *name)
 
 int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
-    rf_autofree char *prefix = aside_prefix(model, name);
+    const struct rf_kept set = rf_kept_new(model, name, RF_KEPT_FAILOVER);
     rf_autojson json_t *unfinished = rf_claim_interrupted(model, name);
     rf_automove struct rf_move move = {.model = model, .env = env, .name = name};
     if ((!unfinished && !has_any_image(model, name)) ||
@@ -255,7 +193,7 @@ int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const c
     const int opened = rf_move_open(&move, false, err); /* a move also leaves a disk on a node that is not the host */
     if (opened <= 0 || !is_stale(&move))
         return opened < 0 ? -1 : 0;
-    if (remove_domain(model, name, prefix, err) < 0)
+    if (remove_domain(model, name, &set, err) < 0)
         return rf_wrap(err, "%s has failed over, but cannot be removed here", name);
     rf_autofree char *backup = rf_restoring_snapshot(model, name);
     rf_autofree char *manifest = backup ? rf_live_manifest_path(model, backup) : NULL;
@@ -265,5 +203,5 @@ int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const c
         seed_next_point(model, name);
     if (unfinished && rf_partial_abandon(model, name, err) < 0) /* it concerns disks that are stale now */
         return -1;
-    return rename_disks(model, env, name, prefix, err);
+    return rename_disks(model, env, name, &set, err);
 }

@@ -5,6 +5,7 @@
 #include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/model/bridges.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
@@ -125,9 +126,10 @@ static void add_unretired(const rf_node_model *model, const char *name, json_t *
 static void add_kept_disks(const rf_node_model *model, const char *name, json_t *problems)
 {
     add_unretired(model, name, problems);
-    rf_autojson json_t *stale = rf_stale_disks(model, name);
-    rf_autofree char *disks = joined(json_incref(stale)), *copies = joined(rf_stale_copies(model, name));
-    rf_autofree char *condition = dependency(stale), *moved = joined(rf_stale_moved(model, name));
+    rf_autojson json_t *stale = rf_kept_list(model->root, name, RF_KEPT_FAILOVER);
+    rf_autofree char *disks = joined(json_incref(stale)),
+                     *copies = joined(rf_kept_list(model->root, name, RF_KEPT_COPY));
+    rf_autofree char *condition = dependency(stale), *moved = joined(rf_kept_list(model->root, name, RF_KEPT_MOVE));
     if (moved)
         add_problem(problems, WARNS, name, "/moved",
                     "%s lost its host during a move; the disks that had arrived may be newer than its copy and "

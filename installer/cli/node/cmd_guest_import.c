@@ -8,6 +8,7 @@
 #include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/import/appliance.h"
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_import.h"
@@ -94,26 +95,23 @@ static void warn_of_repeated_files(const char *const *files)
                         files[i]);
 }
 
-/* The files that were put aside together share the name "GUEST.before-TIME". */
+/* The files that were put aside together share their stem. */
 static void warn_of_mixed_times(const char *const *files)
 {
-    const char *first = strstr(files[0], ".before-");
-    for (size_t i = 1; first && files[i]; i++) {
-        const char *other = strstr(files[i], ".before-");
-        if (!other || strncmp(first, other, strcspn(first + 1, ".") + 1) != 0)
+    struct rf_image_name first, other;
+    for (size_t i = 1; rf_image_name_parse(files[0], &first) && first.kept && files[i]; i++)
+        if (!rf_image_name_parse(files[i], &other) || !rf_same(first.stem, other.stem))
             fprintf(stderr,
                     "warning: %s was not put aside together with %s, so the disks may be from different times\n",
                     files[i], files[0]);
-    }
 }
 
 /* Files other than the node's own are never opened outside the import's sandbox. */
 static void warn_of_snapshots(const struct rf_node_guest *guest, const char *const *files)
 {
-    rf_autofree char *pool = rf_node_path(guest->node, RF_POOL_DIR "/%s.before-", guest->asked->name);
+    rf_autojson json_t *kept = rf_kept_list(guest->node->root, guest->asked->name, RF_KEPT_ANY);
     rf_autofree char *path = realpath(files[0], NULL);
-    const bool kept = path && rf_starts_with(path, pool);
-    rf_autofree char *names = kept ? rf_snapshot_names_in(RF_ARGV(path)) : NULL;
+    rf_autofree char *names = rf_json_contains(kept, path) ? rf_snapshot_names_in(RF_ARGV(path)) : NULL;
     if (names)
         fprintf(stderr, "warning: these snapshots were not imported, and exist only in the kept files: %s\n", names);
 }
