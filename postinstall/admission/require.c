@@ -94,6 +94,11 @@ static int no_removed_disk(const struct rf_node_guest *guest, rf_error **err)
         "a removed data disk is still attached or in a snapshot; detach it, and delete the snapshots that include it");
 }
 
+static int disks_attached(const struct rf_node_guest *guest, rf_error **err)
+{
+    return rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 ? -1 : rf_guest_require_disks(guest, err);
+}
+
 static int pools_available(const rf_node_model *model, const char *name, rf_error **err)
 {
     return rf_location_require(model->root, name, err);
@@ -143,7 +148,7 @@ static const struct precondition {
      .actions = FOR(SNAPSHOT) | FOR(ROLLBACK) | FOR(UPGRADE) | FOR(POOL_MOVE),
      .others = "Those that copy the disks check them afresh, because they may have been repaired. The rest must work "
                "on a damaged guest."},
-    {"Exactly those disks are attached", .listed = rf_guest_require_disks, .about_disks = true,
+    {"Exactly those disks are attached, without an overlay", .listed = disks_attached, .about_disks = true,
      .actions = FOR(BACKUP) | FOR(EXPORT_LISTED) | FOR(REPLICATE) | FOR(POOL_MOVE),
      .others = "They work on the disks that are attached."},
     {"In a shared pool, the leader answers", leader_answers,

@@ -12,6 +12,7 @@
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/grow.h"
+#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/pool.h"

@@ -131,3 +131,10 @@ int rf_copy_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *nam
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_COPY, keep, err) : -1;
 }
+
+void rf_bitmaps_drop(virDomainPtr domain, const char *disk)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_backup_job_end_orphan(domain);
+    rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, NULL);
+}

@@ -35,3 +35,7 @@ int rf_backup_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *n
                            rf_error **err);
 int rf_copy_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, const char *keep,
                          rf_error **err);
+
+/* The same, if possible. QEMU neither reverts a disk that has a bitmap to a snapshot, nor resizes one whose bitmap a
+ * crash has spoilt. */
+void rf_bitmaps_drop(virDomainPtr domain, const char *disk);

@@ -2,7 +2,6 @@
 #include "postinstall/libvirt/bitmap.h"
 
 #include "base/core/memory.h"
-#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/qmp.h"
 #include "postinstall/storage/image.h"
@@ -103,11 +102,4 @@ int rf_bitmaps_remove_all(rf_runner *runner, rf_libvirt *libvirt, const char *na
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, err) : -1;
-}
-
-void rf_bitmaps_drop(virDomainPtr domain, const char *disk)
-{
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_backup_job_end_orphan(domain);
-    rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, NULL);
 }

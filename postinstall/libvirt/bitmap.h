@@ -26,7 +26,3 @@ int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, 
 
 /* Removes all of ours from a disk of the guest `name`, so the next backup and replication read the whole disk. */
 int rf_bitmaps_remove_all(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err);
-
-/* The same, if possible. QEMU neither reverts a disk that has a bitmap to a snapshot, nor resizes one whose bitmap a
- * crash has spoilt. */
-void rf_bitmaps_drop(virDomainPtr domain, const char *disk);

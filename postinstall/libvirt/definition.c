@@ -6,9 +6,9 @@
 #include "base/core/kvm.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/platform.h"
-#include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/record.h"
 

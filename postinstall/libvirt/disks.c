@@ -2,9 +2,9 @@
 #include "postinstall/libvirt/disks.h"
 
 #include "base/core/memory.h"
+#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/lifecycle.h"
-#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/storage/image.h"
@@ -133,8 +133,6 @@ int rf_guest_refuse_added_disks(const struct rf_node_guest *guest, rf_error **er
 int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (rf_overlay_refuse(guest->node, name, err) < 0)
-        return -1;
     rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, err);
     rf_autojson json_t *attached = domain ? rf_domain_disks_in_use(domain, err) : NULL;
     if (!attached)

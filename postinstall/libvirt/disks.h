@@ -24,7 +24,7 @@ json_t *rf_domain_data_disk_sizes(virDomainPtr domain);
 /* 1 if the guest's definition has this data disk, 0 if it has not or does not exist. */
 int rf_guest_disk_defined(const struct rf_node_guest *guest, size_t index, rf_error **err);
 
-/* Fails unless the guest has exactly the disks of its profile attached, with all their data. */
+/* Fails unless the guest has exactly the disks of its profile attached. */
 int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err);
 
 /* Grows an image of the guest `name` to `bytes`, through its QEMU if that has it open. */

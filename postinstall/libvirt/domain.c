@@ -70,32 +70,20 @@ int rf_domain_reset(const struct rf_node_guest *guest, rf_error **err)
     return 0;
 }
 
-static char *marked(virDomainPtr domain, unsigned where, const char *attribute)
-{
-    rf_autofree char *text = virDomainGetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, RF_DOMAIN_NAMESPACE, where);
-    rf_autoxml xmlDoc *mark = text ? rf_xml_parse("metadata", text, NULL) : NULL;
-    return mark ? rf_xml_attribute(rf_xml_root(mark), attribute) : NULL;
-}
-
 static char *digest_in(virDomainPtr domain, unsigned where)
 {
-    return marked(domain, where, "digest");
-}
-
-char *rf_domain_digest_of(virDomainPtr domain)
-{
-    return digest_in(domain, VIR_DOMAIN_AFFECT_CONFIG);
+    return rf_domain_marked(domain, where, "digest");
 }
 
 static char *tuning_in(virDomainPtr domain, unsigned where)
 {
-    char *text = marked(domain, where, "tuning");
+    char *text = rf_domain_marked(domain, where, "tuning");
     return text ? text : rf_strdup("");
 }
 
 static bool refused(virDomainPtr domain, const char *tuning)
 {
-    rf_autofree char *text = marked(domain, VIR_DOMAIN_AFFECT_LIVE, "refused");
+    rf_autofree char *text = rf_domain_marked(domain, VIR_DOMAIN_AFFECT_LIVE, "refused");
     return text && strcmp(text, tuning) == 0;
 }
 
@@ -233,7 +221,7 @@ static int tune_running(struct rf_step_env *env, virDomainPtr domain, const stru
 {
     rf_autoerror rf_error *why = NULL;
     rf_autofree char *wanted = rf_tuning_text(guest), *live = tuning_in(domain, VIR_DOMAIN_AFFECT_LIVE);
-    rf_autofree char *before = marked(domain, VIR_DOMAIN_AFFECT_LIVE, "refused");
+    rf_autofree char *before = rf_domain_marked(domain, VIR_DOMAIN_AFFECT_LIVE, "refused");
     if (virDomainIsActive(domain) != 1 || (strcmp(wanted, live) == 0 && !before))
         return 0;
     rf_autofree char *now = rf_tuning_apply(domain, guest, live, !before, &why);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/run/step.h"
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
 #include "postinstall/probe/agent.h"
@@ -18,9 +19,6 @@ int rf_domain_require_memory(const struct rf_node_guest *guest, rf_error **err);
 
 /* Presses its reset button: what it had not yet written to its disk is lost. -1 and *err where libvirt refuses. */
 int rf_domain_reset(const struct rf_node_guest *guest, rf_error **err);
-
-/* The digest in the domain's metadata, the caller frees it; NULL where there is none. */
-char *rf_domain_digest_of(virDomainPtr domain);
 
 /* Weight and limits as the domain has them (postinstall/libvirt/tuning.h), and that it runs with others where it does. The caller frees it. */
 char *rf_domain_tuning_of(virDomainPtr domain);

@@ -7,11 +7,10 @@
 #pragma once
 
 #include "base/core/digest.h"
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
-
-#define RF_DOMAIN_NAMESPACE "urn:richtfest:guest:1"
 
 /* Pure. With or without the seed's drive, and that of the artefacts where the file for it lies there; the digest is the same for both. The caller frees the document. */
 xmlDoc *rf_domain_xml(const struct rf_node_guest *guest, bool with_seed);

@@ -4,7 +4,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "postinstall/libvirt/pool.h"
+#include "postinstall/storage/pool.h"
 
 #include <libvirt/virterror.h>
 #include <pthread.h>

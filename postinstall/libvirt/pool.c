@@ -11,33 +11,7 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 
-#include <mntent.h>
 #include <string.h>
-
-static void close_table(FILE **table)
-{
-    if (*table)
-        endmntent(*table);
-}
-
-/* Does the installation say that the pool is a file system of its own? */
-static bool is_volume(const char *root)
-{
-    struct mntent entry;
-    char line[4096];
-    rf_autofree char *path = rf_format("%s/etc/fstab", root);
-    RF_CLEANUP(close_table) FILE *table = setmntent(path, "re");
-    while (table && getmntent_r(table, &entry, line, sizeof(line)))
-        if (strcmp(entry.mnt_dir, RF_POOL_DIR) == 0)
-            return true;
-    return false;
-}
-
-bool rf_pool_unmounted(const char *root)
-{
-    rf_autofree char *path = rf_format("%s" RF_POOL_DIR, root);
-    return is_volume(root) && !rf_is_mounted(path);
-}
 
 int rf_pool_there(const rf_node_model *model, rf_error **err)
 {

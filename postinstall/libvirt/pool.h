@@ -5,6 +5,7 @@
 #include "base/run/step.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
+#include "postinstall/storage/pool.h"
 
 /* Pure. The caller frees the document. */
 xmlDoc *rf_pool_xml(const rf_node_model *model);
@@ -17,9 +18,6 @@ extern const struct rf_step_ops rf_step_pool;
  * is there then is the root's, and guests whose disks can't be seen must not be taken for new ones. 0 on a node that has no such line. Reads
  * only; does not wait for the volume. */
 int rf_pool_there(const rf_node_model *model, rf_error **err);
-
-/* Does fstab below `root` name a volume for the pool that is not mounted? systemd does not start libvirt then. */
-bool rf_pool_unmounted(const char *root);
 
 /* Adds the step that replaces everything that needs libvirt while the volume is missing. It fails with cause and
  * remedy in a lane of its own, so disk repairs in the same plan still run. */

@@ -15,18 +15,7 @@
 
 #include <string.h>
 
-enum { COMMAND_LINE_MAX = 1 << 20, BUTTON_SECONDS = 10 };
-
-pid_t rf_domain_process(const char *name)
-{
-    rf_autofree char *file = rf_format("/run/libvirt/qemu/%s.pid", name), *number = rf_read_line(file);
-    const pid_t pid = number ? atoi(number) : 0;
-    rf_autofree char *path = rf_format("/proc/%d/cmdline", pid), *mark = rf_format("guest=%s,", name), *line = NULL;
-    size_t size;
-    if (pid <= 0 || rf_read_file(path, COMMAND_LINE_MAX, &line, &size, NULL) < 0)
-        return 0;
-    return memmem(line, size, mark, strlen(mark)) ? pid : 0;
-}
+enum { BUTTON_SECONDS = 10 };
 
 /* The boot disk is known by its target, wherever it is stored. A disk that was attached by hand is none of the list. */
 static const char *new_source(const struct rf_guest_disks *disks, const char *target, const char *source)

@@ -2,6 +2,7 @@
 /* What high availability needs of a domain. */
 #pragma once
 
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/replica.h"
 
@@ -9,9 +10,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
-
-/* The process id of the guest's QEMU, or 0. Works while libvirt is down or busy. */
-pid_t rf_domain_process(const char *name);
 
 /* Points the guest's disks in a definition (definition.h), and in its snapshots, to the replica's devices or back to
  * the image files. Returns whether anything changed. Pure. */

@@ -14,12 +14,6 @@
 
 enum { PATIENCE = RF_RETIRE_SECONDS, AGAIN = 60, POLL_MS = 1000 };
 
-bool rf_domain_ours(virDomainPtr domain)
-{
-    rf_autofree char *digest = rf_domain_digest_of(domain);
-    return digest != NULL;
-}
-
 static enum rf_probe retire_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;

@@ -6,12 +6,10 @@
 #pragma once
 
 #include "base/run/step.h"
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
 #include "postinstall/model/node.h"
 
 /* Asks the guest to shut down and waits; never pulls its plug. Argument: rf_node_retired. Repeatable. */
 extern const struct rf_step_ops rf_step_retire;
-
-/* Is this domain one that this program made? */
-bool rf_domain_ours(virDomainPtr domain);

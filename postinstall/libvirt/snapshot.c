@@ -11,7 +11,6 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/permit.h"
-#include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/disks.h"
@@ -26,8 +25,6 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-
-#define UNDO "rollback"
 
 enum { UNDO_MEBIBYTES = 16, NAME_POLL_MICROSECONDS = 100000 };
 
@@ -163,24 +160,12 @@ static bool is_automatic(const char *name)
     return rf_starts_with(name, RF_SNAPSHOT_PREFIX);
 }
 
-bool rf_snapshot_is_before(const char *name, const char *what)
-{
-    rf_autofree char *suffix = rf_format("-%s", what);
-    return is_automatic(name) && strlen(name) > strlen(suffix) &&
-           strcmp(name + strlen(name) - strlen(suffix), suffix) == 0;
-}
-
-bool rf_snapshot_is_expendable(const char *name)
-{
-    return is_automatic(name) && !rf_snapshot_is_before(name, UNDO);
-}
-
 /* Repeating a rollback must return to the same snapshot, not undo the first. */
 static const char *default_of(const json_t *list)
 {
     for (size_t i = json_array_size(list); i-- > 0;) {
         const char *name = rf_json_string(json_array_get(list, i), "name");
-        if (!rf_snapshot_is_before(name, UNDO))
+        if (!rf_snapshot_is_before(name, RF_SNAPSHOT_UNDO))
             return name;
     }
     return NULL;
@@ -233,7 +218,8 @@ static bool was_running(virDomainSnapshotPtr snapshot)
     rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
     rf_autofree char *state = document ? (char *)xmlNodeGetContent(rf_xml_child(rf_xml_root(document), "state")) : NULL;
     return state && (strcmp(state, "running") == 0 ||
-                     (strcmp(state, "paused") == 0 && rf_snapshot_is_before(virDomainSnapshotGetName(snapshot), UNDO)));
+                     (strcmp(state, "paused") == 0 &&
+                      rf_snapshot_is_before(virDomainSnapshotGetName(snapshot), RF_SNAPSHOT_UNDO)));
 }
 
 static int revert(virDomainPtr domain, virDomainSnapshotPtr snapshot, unsigned flags, rf_error **err)
@@ -300,7 +286,7 @@ static int prune(struct rf_step_env *env, virDomainPtr domain, rf_error **err)
 static char *free_undo_name(virDomainPtr domain)
 {
     for (;; usleep(NAME_POLL_MICROSECONDS)) {
-        rf_autofree char *time = now_text(), *name = rf_format(RF_SNAPSHOT_PREFIX "%s-" UNDO, time);
+        rf_autofree char *time = now_text(), *name = rf_format(RF_SNAPSHOT_PREFIX "%s-" RF_SNAPSHOT_UNDO, time);
         autosnapshot virDomainSnapshotPtr taken = virDomainSnapshotLookupByName(domain, name, 0);
         if (!taken)
             return RF_STEAL(name);

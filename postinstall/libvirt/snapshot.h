@@ -6,13 +6,13 @@
 #pragma once
 
 #include "base/run/step.h"
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
 #include "postinstall/model/pool_room.h"
 
-#define RF_SNAPSHOT_PREFIX "richtfest-" /* of those that this program takes by itself */
-#define RF_SNAPSHOTS_KEPT 3             /* of those; people's own are never removed */
-#define RF_SNAPSHOT_DAYS 30             /* after which an automatic one expires */
+#define RF_SNAPSHOTS_KEPT 3 /* of the automatic ones; people's own are never removed */
+#define RF_SNAPSHOT_DAYS 30 /* after which an automatic one expires */
 
 /* Takes one; `name` NULL makes one up from the time. The name goes to *ret_name (may be NULL), the caller frees it. */
 int rf_snapshot_take(virDomainPtr domain, const char *name, const char *description, char **ret_name, rf_error **err);
@@ -42,12 +42,6 @@ int rf_snapshot_rollback_paused(virDomainPtr domain, const char *name, rf_error 
  * none is removed before it expires. */
 int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, const char *target, char **ret_name,
                      rf_error **err);
-
-/* Whether the snapshot was taken automatically before a change of this kind. Pure. */
-bool rf_snapshot_is_before(const char *name, const char *what);
-
-/* Whether it may be discarded without asking: it is automatic, and does not undo a rollback. Pure. */
-bool rf_snapshot_is_expendable(const char *name);
 
 /* Whether the guest has an automatic snapshot that is older than RF_SNAPSHOT_DAYS. */
 bool rf_snapshot_any_expired(const struct rf_node_guest *guest, int64_t now);

@@ -4,8 +4,8 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/disks.h"
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/qmp.h"
-#include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/storage/image.h"
 

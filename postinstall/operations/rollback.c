@@ -17,6 +17,7 @@
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/disks.h"

@@ -10,7 +10,7 @@
 #include "postinstall/health/health.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
-#include "postinstall/libvirt/pull_job.h"
+#include "postinstall/libvirt/storage/pull_job.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"

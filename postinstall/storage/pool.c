@@ -9,6 +9,7 @@
 #include "base/tools/pool_mount.h"
 
 #include <errno.h>
+#include <mntent.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -196,4 +197,29 @@ int rf_pool_usage(const char *root, const char *name, struct rf_pool_usage *ret_
                                         ""};
     snprintf(ret_usage->health, sizeof(ret_usage->health), "%s", rf_json_field(usage, "health"));
     return usage ? 0 : rf_wrap(err, "cannot read the state of pool %s", name);
+}
+
+static void close_table(FILE **table)
+{
+    if (*table)
+        endmntent(*table);
+}
+
+/* Does the installation say that the pool is a file system of its own? */
+static bool is_volume(const char *root)
+{
+    struct mntent entry;
+    char line[4096];
+    rf_autofree char *path = rf_format("%s/etc/fstab", root);
+    RF_CLEANUP(close_table) FILE *table = setmntent(path, "re");
+    while (table && getmntent_r(table, &entry, line, sizeof(line)))
+        if (strcmp(entry.mnt_dir, RF_POOL_DIR) == 0)
+            return true;
+    return false;
+}
+
+bool rf_pool_unmounted(const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_POOL_DIR, root);
+    return is_volume(root) && !rf_is_mounted(path);
 }

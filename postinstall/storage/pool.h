@@ -31,3 +31,6 @@ int rf_pool_usage(const char *root, const char *pool, struct rf_pool_usage *ret_
 
 /* Discards the shared answers, after a change. */
 void rf_pool_changed(const char *pool);
+
+/* Does fstab below `root` name a volume for the pool that is not mounted? systemd does not start libvirt then. */
+bool rf_pool_unmounted(const char *root);

@@ -51,6 +51,18 @@ DEFINED_ELSEWHERE = {
     "rf_node_model_free": "stays beside the constructor",
     "rf_sink_report": "base/run/event.h lists every event sink, and this one needs HTTP",
 }
+WITHOUT_CYCLES = {"postinstall/libvirt"}
+# Idioms that one mechanism has replaced: a pattern, the paths that may still have it, and what to use instead.
+REPLACED_IDIOMS = [
+    (r"json_is_(true|false)\(json_object_get\(\w+, [\w\"]+\)\)", ("base/core/",), "use rf_json_true or rf_json_false"),
+    (r"RF_STATE_GUESTS", ("base/", "postinstall/model/record", "installer/system/private.c", "installer/status/redact.c"),
+     "give a guest's file a row in postinstall/model/record_table.h"),
+    (r'rf_cluster_guest\([^()]*\), "(node|standby|stale|lost|move|ha|pool)"', ("postinstall/model/",),
+     "use rf_cluster_entry"),
+    (r"struct rf_guest \w+ = \{\.name", ("postinstall/model/",), "use rf_guest_open"),
+    (r'"[^"\s]*\.before-(?!%lld|%\.8s)', ("postinstall/guest/kept",), "name kept disks with postinstall/guest/kept.h"),
+    (r"\brf_read_options(_only)?\(", ("installer/cli/frame",), "declare the command's words in its row"),
+]
 FOLDER_FILES = 35
 FILE_LINES = 600
 FUNCTION_LINES = 100
@@ -145,6 +157,33 @@ def definition_rules(path: pathlib.Path, text: str) -> Iterator[tuple[int, str]]
             if header.parent != path.parent:
                 yield number, f"{name} is declared in {header.relative_to(TOP)}; define it in that folder"
 
+@functools.cache
+def included_modules(module: pathlib.Path) -> frozenset[pathlib.Path]:
+    """The other modules of its folder that a module's .c and .h include. A module is a path without a suffix."""
+    texts = (path.read_text(encoding="utf-8") for path in map(module.with_suffix, (".c", ".h")) if path.exists())
+    names = (TOP / name for text in texts for name in re.findall(r'#include "([^"]+)\.h"', text))
+    return frozenset(name for name in names if name.parent == module.parent and name != module)
+
+
+def cycle_rules(path: pathlib.Path) -> Iterator[tuple[int, str]]:
+    if str(path.parent.relative_to(TOP)) not in WITHOUT_CYCLES or path.suffix != ".c":
+        return
+    reached: set[pathlib.Path] = set()
+    pending = set(included_modules(path.with_suffix("")))
+    while pending:
+        reached |= pending
+        pending = {other for module in pending for other in included_modules(module)} - reached
+    if path.with_suffix("") in reached:
+        yield 1, "this file is in a cycle of includes"
+
+
+def idiom_rules(path: pathlib.Path, text: str) -> Iterator[tuple[int, str]]:
+    name = str(path.relative_to(TOP))
+    for pattern, owners, remedy in REPLACED_IDIOMS if name.startswith(tuple(ROOMS)) else ():
+        for match in () if name.startswith(owners) else re.finditer(pattern, text):
+            yield text.count("\n", 0, match.start()) + 1, remedy
+
+
 def size_rules(path):
     """Reported once per folder, at its first file."""
     sources = sorted(path.parent.glob("*.c"))
@@ -206,7 +245,7 @@ def main():
         rules = [text_rules(path, text)]
         if path in sources:
             rules += [include_rules(path, text), contract_rules(path, text), libvirt_rules(path, text), size_rules(path),
-                      definition_rules(path, text)]
+                      definition_rules(path, text), cycle_rules(path), idiom_rules(path, text)]
         for rule in rules:
             for number, what in rule:
                 print(f"{path.relative_to(TOP)}:{number}: {what}")

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/libvirt/pull_job.h"
+#include "postinstall/libvirt/storage/pull_job.h"
 
 #include "base/core/memory.h"
 #include "postinstall/libvirt/lifecycle.h"
