@@ -6,6 +6,7 @@
 #include "base/core/paths.h"
 #include "base/http/fetch.h"
 #include "installer/cli/command_line.h"
+#include "installer/cli/frame.h"
 #include "installer/run/actor.h"
 #include "installer/run/audit.h"
 
@@ -13,27 +14,10 @@
 #include <fnmatch.h>
 #include <string.h>
 
-static const char *const readers[] = {"* list",          "* inspect", "check",    "inventory", "plan",
-                                      "status",          "load",      "events",   "audit",     "profile show",
-                                      "profile flatten", "new",       "handover", "manual",    "recipe check",
-                                      "cluster status",  "report"};
-
-static bool has_word(const char *pattern, int argc, char **argv)
+static bool is_logged(const struct rf_subcommand *command, int argc, char **argv)
 {
-    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
-        if (fnmatch(pattern, argv[i], 0) == 0)
-            return true;
-    return false;
-}
-
-static bool only_reads(const struct rf_subcommand *command, int argc, char **argv)
-{
-    for (size_t i = 0; i < RF_COUNT(readers); i++)
-        if (fnmatch(readers[i], command->name, 0) == 0)
-            return true;
-    if (strcmp(command->name, "verify-boot") == 0)
-        return !has_word("--[rm]*", argc, argv); /* --repair or its alias */
-    return strcmp(command->name, "guest snapshot") == 0 && has_word("--list", argc, argv);
+    const unsigned harmless = RF_READS_NODE | RF_USES_FILES;
+    return !command->hidden && !command->unaudited && (rf_command_effects(command, argc, argv) & ~harmless);
 }
 
 /* The node's own timers and units have the event log, and a fleet request has an entry of its own. */
@@ -41,11 +25,6 @@ static bool by_node(void)
 {
     rf_autofree char *unit = rf_actor_unit();
     return fnmatch("richtfest-*.service", unit, 0) == 0 && !getenv("SUDO_USER");
-}
-
-static bool takes_secret(const struct rf_subcommand *command)
-{
-    return fnmatch("@(* login|cluster join|mail test)", command->name, FNM_EXTMATCH) == 0;
 }
 
 /* Pasted in place of its file's name, or in the options of another program, such as restic. */
@@ -83,15 +62,14 @@ static char *command_line(const struct rf_subcommand *command, int argc, char **
 
 int rf_run_audited(const struct rf_subcommand *command, int argc, char **argv)
 {
-    if (command->hidden || only_reads(command, argc, argv) || geteuid() != 0 || !rf_exists(RF_STATE_PROFILE) ||
-        by_node())
-        return command->run(command, argc, argv);
+    if (!is_logged(command, argc, argv) || geteuid() != 0 || !rf_exists(RF_STATE_PROFILE) || by_node())
+        return rf_command_run(command, argc, argv);
     /* A refused argument may be a password, and so may that of a login or join until the command has accepted it. */
     rf_autofree char *name = command_line(command, 0, argv), *line = command_line(command, argc, argv);
-    const bool plain = !takes_secret(command) && rf_command_check(command, argc, argv, NULL) == 0;
+    const bool plain = !command->takes_secret && rf_command_check(command, argc, argv, NULL) == 0;
     rf_autojson json_t *actor = rf_actor();
     rf_audit_record(actor, "command", plain ? line : name);
-    const int code = command->run(command, argc, argv);
+    const int code = rf_command_run(command, argc, argv);
     rf_autofree char *failure =
         rf_format("%s failed with exit status %d", plain && code != RF_USAGE ? line : name, code);
     if (code != RF_OK)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Logs a node's commands. Every command counts as a change unless it is known to only read. */
+/* Logs a node's commands. All are logged except those whose effects are harmless. */
 #pragma once
 
 #include "installer/cli/subcommand.h"

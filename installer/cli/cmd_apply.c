@@ -2,15 +2,13 @@
 /* richtfest apply: walks the plan. The installer, the node's convergence and repairs all are this. */
 #include "base/core/error_prefix.h"
 #include "base/core/file.h"
-#include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/http/report_queue.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/engine/cluster_apply.h"
 #include "installer/engine/delivery.h"
 #include "installer/engine/engine.h"
 #include "installer/engine/leave.h"
-#include "installer/engine/on_node.h"
 #include "installer/live/live.h"
 #include "installer/run/audit_profile.h"
 #include "installer/run/inputs.h"
@@ -19,7 +17,6 @@
 #include "installer/run/node_lock.h"
 #include "installer/status/last_run.h"
 #include "installer/system/trust.h"
-#include "postinstall/ha/stack.h"
 #include "postinstall/harden/lockout.h"
 #include "postinstall/network/uplink.h"
 #include "profiles/drift.h"
@@ -29,26 +26,21 @@
 
 struct options {
     const char *medium, *profile, *replaces;
-    bool live, node, json, unattended;
+    bool live, node, unattended;
 };
 
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
-                   "install from the ISO mounted at DIR (default: " RF_MEDIUM_DIR ")"),
-    RF_OPTION_TEXT(struct options, replaces, "replaces", "SHA256",
-                   "refuse unless the node's stored profile still has this checksum"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
-    RF_OPTION_FLAG(struct options, live, "live", "find the profile, install and reboot (in the live system)"),
-    RF_OPTION_FLAG(struct options, node, "node", "apply the node's stored profile and start its guests"),
-    RF_OPTION_FLAG(struct options, unattended, "unattended",
-                   "run --node as a service: add new disks only if the profile allows it"),
-    {0}};
-
 /* Exactly one of the three says where the profile comes from. */
-static bool choose_profile(struct options *options, int count, char **words)
+static int check(struct rf_call *call)
 {
-    options->profile = options->node ? RF_STATE_PROFILE : count ? words[0] : NULL;
-    return count + options->live + options->node == 1;
+    struct options *options = call->options;
+    options->profile = options->node ? RF_STATE_PROFILE : call->words[0];
+    if (call->count + options->live + options->node != 1)
+        return rf_wrong_words(call);
+    if (options->unattended && !options->node)
+        return rf_usage(call, "--unattended requires --node");
+    call->access = options->node ? RF_ACCESS_NODE : RF_ACCESS_NONE;
+    call->audience = options->unattended ? RF_AUDIENCE_CONSOLES : call->audience;
+    return 0;
 }
 
 /* A node's own profile is kept already; another one takes its place there, or the next boot would undo it. */
@@ -80,68 +72,59 @@ static int engage(struct rf_session *session, const struct options *options, con
 
 /* A member that loses its peers during a network change would reset itself. An unattended run moves no guests for
  * that; its step `uplink` refuses instead. */
-static int engage_guarded(struct rf_session *session, const struct options *options, const rf_profile *profile,
-                          struct rf_lock *lock, rf_error **err)
+static int engage_guarded(struct rf_call *call, const rf_profile *profile, rf_error **err)
 {
-    struct rf_step_env env = {.runner = session->runner, .events = session->events};
+    const struct options *options = call->options;
     rf_autoleave struct rf_leave leave = {
-        .profile = profile, .env = &env, .command = "richtfest apply", .node_lock = lock};
+        .profile = profile, .env = rf_call_env(call), .command = "richtfest apply", .node_lock = &call->node.lock};
     if (!options->unattended && rf_leave_needed() && rf_uplink_interrupts(profile) && rf_leave(&leave, false, err) < 0)
         return rf_wrap(err, "the profile was not applied, because it changes the uplink");
-    return engage(session, options, profile, err);
+    return engage(&call->session, options, profile, err);
 }
 
 /* Lets the next one on before the last reports are delivered, which may take a minute. */
-static int apply(const struct options *options, const rf_profile *profile, struct rf_lock *lock)
+static int apply(struct rf_call *call, const rf_profile *profile)
 {
-    enum rf_audience audience = options->unattended ? RF_AUDIENCE_CONSOLES
-                                : options->json     ? RF_AUDIENCE_JSON
-                                                    : RF_AUDIENCE_TERMINAL;
+    const struct options *options = call->options;
     bool on_node = rf_exists(RF_STATE_PROFILE);
     rf_autoerror rf_error *error = NULL;
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, audience, on_node ? RF_STATE_EVENTS : RF_RUN_DIR "/events.jsonl", profile->node.id);
+    struct rf_session *session =
+        rf_call_session(call, on_node ? RF_STATE_EVENTS : RF_RUN_DIR "/events.jsonl", profile->node.id);
     if (on_node)
-        rf_events_add(session.events, rf_sink_last_run(RF_STATE_LAST_RUN));
+        rf_events_add(session->events, rf_sink_last_run(RF_STATE_LAST_RUN));
     if (on_node) /* what mdadm's monitor could not deliver; left there where that fails */
         rf_report_spool_move(RF_STATE_SPOOL_MD, RF_STATE_SPOOL, NULL);
-    if (!options->node && rf_delivery_verify_file(options->profile, profile, options->medium, &error) < 0) {
-        rf_session_end(&session, error, NULL); /* neither its network settings nor its report.url are trusted */
-        return (int)rf_error_code(error);
-    }
-    rf_live_network_profile(&session, profile);
-    rf_session_report(&session, profile->node.id, profile->report.url,
+    if (!options->node && rf_delivery_verify_file(options->profile, profile, options->medium, &error) < 0)
+        return rf_call_end(call, error, NULL); /* neither its network settings nor its report.url are trusted */
+    rf_live_network_profile(session, profile);
+    rf_session_report(session, profile->node.id, profile->report.url,
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");
     if (on_node)
         rf_audit_profile("found the stored profile changed:");
-    int outcome = engage_guarded(&session, options, profile, lock, &error);
+    int outcome = engage_guarded(call, profile, &error);
     if (on_node && outcome >= 0)
         rf_profile_mark_applied();
-    rf_lock_release(lock);
-    rf_cluster_after_apply(&session);
-    rf_session_end(&session, error,
-                   session.unfit ? "finished with profile mismatches or actions for an administrator; see above"
-                                 : "the profile is applied");
-    return outcome < 0 ? (int)rf_error_code(error) : RF_OK;
+    rf_lock_release(&call->node.lock);
+    rf_cluster_after_apply(session);
+    return rf_call_end(call, error,
+                       session->unfit ? "finished with profile mismatches or actions for an administrator; see above"
+                                      : "the profile is applied");
 }
 
 /* Who reads what a service says? Without a word at report.url guests would stay down, and nobody knew. The spool is another run's, which may be at work. */
-static int report_profile(int code)
+static int report_profile(struct rf_call *call, int code)
 {
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
     rf_autoerror rf_error *error = NULL;
     if (rf_node_profile(&profile, &problems, NULL) < 0)
         return code;
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_STATE_EVENTS, profile->node.id);
-    rf_session_report(&session, profile->node.id, profile->report.url, NULL);
+    rf_call_report(call, profile, NULL);
     rf_fail(&error, (enum rf_code)code,
             "this boot environment (Richtfest %s) rejects the node's profile, so the guests are not managed; for "
             "details run `richtfest check " RF_STATE_PROFILE "`",
             RF_VERSION);
-    rf_session_end(&session, error, NULL);
-    return code;
+    return rf_call_end(call, error, NULL);
 }
 
 /* "own_sha256" of `status --json` is for a member whose shared sections another member has just changed. */
@@ -161,56 +144,48 @@ static int check_replaced(const char *expected, rf_error **err)
 
 /* Two runs at once would take each other's half-made guests for their own. What is wrong with the profile is said without waiting; one that was
  * changed while this waited counts as it is now, or the run before would be undone. */
-static int apply_alone(const struct options *options)
+static int apply_alone(struct rf_call *call, rf_error **err)
 {
+    const struct options *options = call->options;
     rf_autoprofile rf_profile *profile = NULL, *changed = NULL;
-    rf_autolock struct rf_lock lock = {0};
-    rf_error *error = NULL;
     bool waited = false;
-    if (options->node && rf_node_check(&error) < 0)
-        return rf_say_error(error);
+    if (options->live)
+        return rf_live_run(options->medium);
     int code = rf_command_profile(options->profile, true, &profile);
     if (code != RF_OK)
-        return options->unattended ? report_profile(code) : code;
+        return options->unattended ? report_profile(call, code) : code;
     const char *what = options->node ? "richtfest apply --node" : "richtfest apply";
-    if (rf_as_root(&error) < 0 || rf_node_lock(RF_RUN_DIR, what, &lock, &waited, &error) < 0)
-        return rf_say_error(error);
+    if (rf_as_root(err) < 0 || rf_node_lock(RF_RUN_DIR, what, &call->node.lock, &waited, err) < 0)
+        return -1;
     waited = waited && strcmp(options->profile, "-") != 0; /* standard input can't be read twice */
     if (waited && (code = rf_command_profile(options->profile, true, &changed)) != RF_OK)
-        return options->unattended ? report_profile(code) : code;
+        return options->unattended ? report_profile(call, code) : code;
     const rf_profile *counts = changed ? changed : profile;
-    if (rf_profile_check_node(counts, RF_STATE_PROFILE, &error) < 0 || rf_lockout_check(counts, &error) < 0 ||
-        (options->replaces && check_replaced(options->replaces, &error) < 0))
-        return rf_say_error(error);
-    return apply(options, counts, &lock);
-}
-
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {.medium = RF_MEDIUM_DIR};
-    char **words;
-    int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (!choose_profile(&options, count, words))
-        return rf_say_usage(self, "expected one profile, --live or --node");
-    if (options.unattended && !options.node)
-        return rf_say_usage(self, "--unattended requires --node");
-    if (options.live)
-        return rf_live_run(options.medium);
-    return apply_alone(&options);
+    if (rf_profile_check_node(counts, RF_STATE_PROFILE, err) < 0 || rf_lockout_check(counts, err) < 0 ||
+        (options->replaces && check_replaced(options->replaces, err) < 0))
+        return -1;
+    return apply(call, counts);
 }
 
 const struct rf_subcommand rf_cmd_apply = {
-    .name = "apply",
-    .usage = "PROFILE [--medium DIR] [--json] | --live | --node [--unattended]",
+    RF_COMMAND("apply", "PROFILE [--medium DIR] [--json] | --live | --node [--unattended]", apply_alone),
     .summary = "execute the plan to install, update or repair a node",
-    .options = known,
     .help = "Repeating the command is safe: completed steps are skipped.\n"
             "On a node, PROFILE must have that node's node.id. It is stored and applied at every later boot.\n"
             "New disks (replacements, spares, or disks to grow onto) are added too; with --unattended, only if the\n"
             "profile sets 'storage.replace: auto'.\n"
             "The command waits for any other run, and for 'richtfest guest' commands that make changes.\n",
+    RF_OPTIONS(
+        RF_TEXT(medium, "medium", "DIR", "install from the ISO mounted at DIR (default: " RF_MEDIUM_DIR ")"),
+        RF_TEXT(replaces, "replaces", "SHA256", "refuse unless the node's stored profile still has this checksum"),
+        RF_OPTION_JSON("print events as JSON lines on standard output"),
+        RF_FLAG(live, "live", "find the profile, install and reboot (in the live system)"),
+        RF_FLAG(node, "node", "apply the node's stored profile and start its guests"),
+        RF_FLAG(unattended, "unattended", "run --node as a service: add new disks only if the profile allows it")),
+    RF_DEFAULTS(.medium = RF_MEDIUM_DIR),
+    .words = {0, 1, "expected one profile, --live or --node"},
+    .check = check,
+    .effects = RF_USES_FILES | RF_GIVES_ROOT | RF_CHANGES_NODE | RF_CHANGES_POWER | RF_CHANGES_GUEST |
+               RF_CHANGES_USERS | RF_CHANGES_CLUSTER,
     .outlives_session = true,
-    .run = run,
 };

@@ -3,14 +3,11 @@
 #include "base/core/file.h"
 #include "base/core/installed.h"
 #include "base/core/json.h"
-#include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "installer/cli/json_output.h"
+#include "installer/cli/frame.h"
 #include "installer/cli/plan_summary.h"
-#include "installer/cli/subcommand.h"
 #include "installer/engine/cluster_apply.h"
 #include "installer/engine/delivery.h"
-#include "installer/engine/on_node.h"
 #include "installer/engine/site.h"
 #include "installer/run/artefacts.h"
 #include "installer/run/inputs.h"
@@ -20,17 +17,7 @@
 
 struct options {
     const char *machine, *medium;
-    bool json;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, machine, "machine", "FILE",
-                   "plan for a machine recorded by `richtfest inventory` instead of this one"),
-    RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
-                   "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
-    RF_OPTION_FLAG(struct options, json, "json",
-                   "print the plan as a JSON array, or a failure as an object with \"errors\""),
-    {0}};
 
 /* Of the machine that is planned for: what it says itself, or the medium that is here. One that was recorded is not this one. */
 static json_t *artefacts_for(const struct options *options, const rf_machine *machine)
@@ -58,22 +45,6 @@ static int check_node(const rf_profile *profile, rf_error **err)
     return rf_node_check(err) < 0 ? -1 : rf_profile_check_node(profile, RF_STATE_PROFILE, err);
 }
 
-static int refuse(const struct options *options, const rf_problems *problems, enum rf_code code)
-{
-    if (options->json)
-        rf_print_json(json_pack("{s:o}", "errors", rf_problems_json(problems)));
-    return rf_say_problems(problems, code);
-}
-
-static int fail(const struct options *options, rf_error *error)
-{
-    rf_autoproblems rf_problems problems = {0};
-    rf_problem_from_error(&problems, error);
-    if (options->json)
-        rf_print_json(json_pack("{s:o}", "errors", rf_problems_json(&problems)));
-    return rf_say_error(error);
-}
-
 static void suggest_machine(const struct options *options, const rf_machine *machine)
 {
     rf_autofree char *installed = rf_installed_path("../doc/richtfest/" SAMPLE_MACHINE);
@@ -85,66 +56,61 @@ static void suggest_machine(const struct options *options, const rf_machine *mac
             installed ?: SAMPLE_MACHINE);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    char **words;
-    int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 1)
-        return rf_say_usage(self, "expected one profile");
-    rf_artefacts_warn_no_medium(options.medium);
+    const struct options *options = call->options;
+    rf_artefacts_warn_no_medium(options->medium);
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
     rf_automachine rf_machine *machine = NULL;
     rf_autosite struct rf_site *site = NULL;
-    rf_error *error = NULL;
-    if (rf_read_profile(words[0], &profile, &problems, &error) < 0)
-        return fail(&options, error);
-    if (problems.count)
-        return refuse(&options, &problems, RF_BAD_PROFILE);
-    if ((!options.machine && check_node(profile, &error) < 0) || rf_read_machine(options.machine, &machine, &error) < 0)
-        return fail(&options, error);
+    if (rf_read_profile(call->words[0], &profile, &problems, err) < 0 || problems.count)
+        return rf_call_refuse(call, &problems, RF_BAD_PROFILE);
+    if ((!options->machine && check_node(profile, err) < 0) || rf_read_machine(options->machine, &machine, err) < 0)
+        return rf_call_refuse(call, &problems, RF_FAILED);
     const enum rf_code code = rf_delivery_check(profile, machine, time(NULL), &problems);
     if (code != RF_OK)
-        return refuse(&options, &problems, code);
+        return rf_call_refuse(call, &problems, code);
     rf_autoprofile rf_profile *completed = NULL;
-    if (!options.machine && rf_cluster_complete_profile(profile, &completed, &error) < 0)
-        return fail(&options, error);
+    if (!options->machine && rf_cluster_complete_profile(profile, &completed, err) < 0)
+        return rf_call_refuse(call, &problems, RF_FAILED);
     if (completed) {
         rf_profile_free(profile);
         profile = RF_STEAL(completed);
     }
-    rf_autojson json_t *artefacts = artefacts_for(&options, machine);
+    rf_autojson json_t *artefacts = artefacts_for(options, machine);
     struct rf_site_options where = {.medium = RF_MEDIUM_DIR, .target = RF_RUN_DIR "/target", .artefacts = artefacts};
-    if (rf_site_new(profile, machine, &where, &site, &problems, &error) < 0)
-        return fail(&options, error);
+    if (rf_site_new(profile, machine, &where, &site, &problems, err) < 0)
+        return rf_call_refuse(call, &problems, RF_FAILED);
     if (problems.count) {
-        refuse(&options, &problems, RF_BAD_MACHINE);
-        suggest_machine(&options, machine);
+        rf_call_refuse(call, &problems, RF_BAD_MACHINE);
+        suggest_machine(options, machine);
         return RF_BAD_MACHINE;
     }
     if (rf_site_warnings(site))
         fprintf(stderr, "%s\n", rf_site_warnings(site));
     if (rf_site_disks(site)) /* as apply says it, and goes on */
         fprintf(stderr, "this node no longer matches its profile:\n%s\n", rf_site_disks(site));
-    print(rf_site_plan(site), options.json);
-    rf_autofree char *summary = options.json ? NULL : rf_plan_summary(profile, machine->environment == RF_ENV_NODE);
+    print(rf_site_plan(site), call->json);
+    rf_autofree char *summary = call->json ? NULL : rf_plan_summary(profile, machine->environment == RF_ENV_NODE);
     if (summary)
         printf("\n%s", summary);
-    rf_autofree char *waiting = options.json ? NULL : rf_artefacts_waiting_text(profile, artefacts, machine->node);
+    rf_autofree char *waiting = call->json ? NULL : rf_artefacts_waiting_text(profile, artefacts, machine->node);
     if (waiting && *waiting)
         printf("\nNot available yet:\n%s", waiting);
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_plan = {
-    .name = "plan",
-    .usage = "PROFILE [--machine FILE] [--medium DIR] [--json]",
+    RF_COMMAND("plan", "PROFILE [--machine FILE] [--medium DIR] [--json]", run),
     .summary = "print the steps needed to apply a profile, without changing anything",
-    .options = known,
     .help = "Exit status 1: the profile is invalid.\n"
             "Exit status 2: the machine is unsuitable or a disk holds foreign data; all reasons are listed.\n",
-    .run = run,
+    RF_OPTIONS(
+        RF_TEXT(machine, "machine", "FILE", "plan for a machine recorded by `richtfest inventory` instead of this one"),
+        RF_TEXT(medium, "medium", "DIR",
+                "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
+        RF_OPTION_JSON("print the plan as a JSON array, or a failure as an object with \"errors\"")),
+    .words = {1, 1, "expected one profile"},
+    .effects = RF_READS_NODE | RF_USES_FILES,
 };

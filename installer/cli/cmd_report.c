@@ -2,7 +2,7 @@
 /* richtfest report: one archive for a bug report. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/status/bug_report.h"
 
 #include <errno.h>
@@ -34,42 +34,29 @@ static int write_archive(const char *path, const struct rf_result *archive, rf_e
     return 0;
 }
 
-static int report(const char *path, rf_error **err)
+static int report(struct rf_call *call, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autofree char *path = call->count ? rf_strdup(call->words[0]) : default_name();
     rf_autoresult struct rf_result archive = {0};
+    if (strcmp(path, "-") == 0 && isatty(STDOUT_FILENO))
+        return rf_usage(call, "redirect standard output to a file");
     if (geteuid() != 0)
         return rf_fail(err, RF_FAILED, "run it as root, which can read the logs and the secrets to remove from them");
     if (strcmp(path, "-") != 0 && access(path, F_OK) == 0)
         return rf_fail(err, RF_FAILED, "%s exists already; name a new file", path);
-    if (rf_bug_report(runner, &archive, err) < 0 || write_archive(path, &archive, err) < 0)
+    if (rf_bug_report(rf_call_runner(call), &archive, err) < 0 || write_archive(path, &archive, err) < 0)
         return -1;
     fputs(rf_bug_report_notice, stderr);
     return 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    char **words;
-    rf_error *error = NULL;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count > 1)
-        return rf_say_usage(self, "give at most one file");
-    rf_autofree char *path = count ? rf_strdup(words[0]) : default_name();
-    if (strcmp(path, "-") == 0 && isatty(STDOUT_FILENO))
-        return rf_say_usage(self, "redirect standard output to a file");
-    return report(path, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_report = {
-    .name = "report",
-    .usage = "[FILE]",
+    RF_COMMAND("report", "[FILE]", report),
     .summary = "write an archive for a bug report, without secrets",
     .help = "Collects versions, inventory, firmware, the profile, status and logs in a .tar.gz file, and says which\n"
             "personal data that contains. It sends nothing. It also works in the live system.\n"
             "FILE is richtfest-report-TIME.tar.gz by default, and - is standard output:\n"
             "  ssh ADMIN@NODE sudo richtfest report - >report.tar.gz\n",
-    .run = run,
+    .words = {0, 1, "give at most one file"},
+    .effects = RF_READS_NODE | RF_USES_FILES,
 };

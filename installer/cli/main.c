@@ -13,158 +13,38 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static const struct rf_subcommand *const commands[] = {
-    &rf_cmd_new,
-    &rf_cmd_check,
-    &rf_cmd_profile_flatten,
-    &rf_cmd_inventory,
-    &rf_cmd_plan,
-    &rf_cmd_apply,
-    &rf_cmd_docs,
-    &rf_cmd_manual,
-    &rf_cmd_install,
-    &rf_cmd_image_build,
-    &rf_cmd_image_customize,
-    &rf_cmd_image_netboot,
-    &rf_cmd_image_inspect,
-    &rf_cmd_recipe_check,
-    &rf_cmd_recipe_list,
-    &rf_cmd_recipe_seed,
-    &rf_cmd_proxmox_answer,
-    &rf_cmd_proxmox_vm,
-    &rf_cmd_artefact_list,
-    &rf_cmd_artefact_fetch,
-    &rf_cmd_artefact_verify,
-    &rf_cmd_fleet_status,
-    &rf_cmd_fleet_trust,
-    &rf_cmd_fleet_ssh,
-    &rf_cmd_fleet_plan,
-    &rf_cmd_fleet_apply,
-    &rf_cmd_fleet_pull,
-    &rf_cmd_fleet_update,
-    &rf_cmd_fleet_backup,
-    &rf_cmd_fleet_deploy,
-    &rf_cmd_fleet_remove_admin,
-    &rf_cmd_fleet_audit,
-    &rf_cmd_fleet_serve,
-    &rf_cmd_fleet_work,
-    &rf_cmd_fleet_lock,
-    &rf_cmd_status,
-    &rf_cmd_report,
-    &rf_cmd_handover,
-    &rf_cmd_load,
-    &rf_cmd_events,
-    &rf_cmd_audit,
-    &rf_cmd_audit_login,
-    &rf_cmd_audit_send,
-    &rf_cmd_profile_show,
-    &rf_cmd_update,
-    &rf_cmd_reboot,
-    &rf_cmd_rejoin,
-    &rf_cmd_apt_guard,
-    &rf_cmd_alerts_list,
-    &rf_cmd_alerts_login,
-    &rf_cmd_alerts_test,
-    &rf_cmd_unlock,
-    &rf_cmd_pool_list,
-    &rf_cmd_pool_login,
-    &rf_cmd_pool_start,
-    &rf_cmd_pool_prune,
-    &rf_cmd_pool_forget,
-    &rf_cmd_verify_boot,
-    &rf_cmd_image_import,
-    &rf_cmd_root_list,
-    &rf_cmd_root_deploy,
-    &rf_cmd_root_rollback,
-    &rf_cmd_root_snapshot,
-    &rf_cmd_root_prune,
-    &rf_cmd_root_good,
-    &rf_cmd_root_carry,
-    &rf_cmd_md_event,
-    &rf_cmd_may_start,
-    &rf_cmd_watch_guests,
-    &rf_cmd_watch_logins,
-    &rf_cmd_monitor,
-    &rf_cmd_login_limit,
-    &rf_cmd_uplink,
-    &rf_cmd_state_export,
-    &rf_cmd_takeover,
-    &rf_cmd_front_switch,
-    &rf_cmd_guest_list,
-    &rf_cmd_guest_console,
-    &rf_cmd_guest_start,
-    &rf_cmd_guest_shutdown,
-    &rf_cmd_guest_reboot,
-    &rf_cmd_guest_snapshot,
-    &rf_cmd_guest_rollback,
-    &rf_cmd_guest_upgrade,
-    &rf_cmd_guest_export,
-    &rf_cmd_guest_inspect,
-    &rf_cmd_guest_import,
-    &rf_cmd_guest_cdrom,
-    &rf_cmd_guest_enroll_keys,
-    &rf_cmd_guest_clone,
-    &rf_cmd_guest_resize,
-    &rf_cmd_guest_delete,
-    &rf_cmd_guest_abandon,
-    &rf_cmd_guest_move,
-    &rf_cmd_guest_replicate,
-    &rf_cmd_guest_failover,
-    &rf_cmd_guest_routes,
-    &rf_cmd_secrets_show,
-    &rf_cmd_vpn_show,
-    &rf_cmd_vpn_revoke,
-    &rf_cmd_totp_show,
-    &rf_cmd_user_list,
-    &rf_cmd_user_add,
-    &rf_cmd_user_import,
-    &rf_cmd_user_set,
-    &rf_cmd_user_rename,
-    &rf_cmd_user_disable,
-    &rf_cmd_user_enable,
-    &rf_cmd_user_reset,
-    &rf_cmd_user_unlock,
-    &rf_cmd_user_retire,
-    &rf_cmd_group_list,
-    &rf_cmd_group_add,
-    &rf_cmd_group_remove,
-    &rf_cmd_mail_login,
-    &rf_cmd_mail_test,
-    &rf_cmd_directory_login,
-    &rf_cmd_admin_revoke,
-    &rf_cmd_backup_login,
-    &rf_cmd_backup_run,
-    &rf_cmd_backup_list,
-    &rf_cmd_backup_restore,
-    &rf_cmd_backup_confirm,
-    &rf_cmd_backup_files,
-    &rf_cmd_backup_test,
-    &rf_cmd_backup_check,
-    &rf_cmd_backup_prune,
-    &rf_cmd_backup_key,
-    &rf_cmd_backup_restic,
-    &rf_cmd_backup_copy,
-    &rf_cmd_backup_pull,
-    &rf_cmd_backup_due,
-    &rf_cmd_backup_cleanup,
-    &rf_cmd_cluster_status,
-    &rf_cmd_cluster_ticket,
-    &rf_cmd_cluster_join,
-    &rf_cmd_cluster_sync,
-    &rf_cmd_cluster_confirm,
-    &rf_cmd_cluster_takeover,
-    &rf_cmd_cluster_remove,
-    &rf_cmd_cluster_serve,
-    &rf_cmd_cluster_drain,
-    &rf_cmd_cluster_maintain,
-    &rf_cmd_cluster_witness,
-    &rf_cmd_ha_promote,
-    &rf_cmd_ha_agent,
-    &rf_cmd_ha_fence,
-    &rf_cmd_ha_unfence,
-    &rf_cmd_ha_follow,
-    &rf_cmd_ha_apply,
-};
+/* The rows rf_cmd_NAME, in the order of the help. */
+/* clang-format off */
+#define COMMANDS(X) \
+    X(new) X(check) X(profile_flatten) X(inventory) X(plan) X(apply) X(docs) X(manual) \
+    X(install) X(image_build) X(image_customize) X(image_netboot) X(image_inspect) X(recipe_check) X(recipe_list) \
+    X(recipe_seed) X(proxmox_answer) X(proxmox_vm) X(artefact_list) X(artefact_fetch) X(artefact_verify) \
+    X(fleet_status) X(fleet_trust) X(fleet_ssh) X(fleet_plan) X(fleet_apply) X(fleet_pull) X(fleet_update) \
+    X(fleet_backup) X(fleet_deploy) X(fleet_remove_admin) X(fleet_audit) X(fleet_serve) X(fleet_work) X(fleet_lock) \
+    X(status) X(report) X(handover) X(load) X(events) X(audit) X(audit_login) X(audit_send) X(profile_show) X(update) \
+    X(reboot) X(rejoin) X(apt_guard) X(alerts_list) X(alerts_login) X(alerts_test) X(unlock) X(pool_list) \
+    X(pool_login) X(pool_start) X(pool_prune) X(pool_forget) X(verify_boot) X(image_import) X(root_list) \
+    X(root_deploy) X(root_rollback) X(root_snapshot) X(root_prune) X(root_good) X(root_carry) X(md_event) X(may_start) \
+    X(watch_guests) X(watch_logins) X(monitor) X(login_limit) X(uplink) X(state_export) X(takeover) X(front_switch) \
+    X(guest_list) X(guest_console) X(guest_start) X(guest_shutdown) X(guest_reboot) X(guest_snapshot) \
+    X(guest_rollback) X(guest_upgrade) X(guest_export) X(guest_inspect) X(guest_import) X(guest_cdrom) \
+    X(guest_enroll_keys) X(guest_clone) X(guest_resize) X(guest_delete) X(guest_abandon) X(guest_move) \
+    X(guest_replicate) X(guest_failover) X(guest_routes) \
+    X(secrets_show) X(vpn_show) X(vpn_revoke) X(totp_show) X(user_list) X(user_add) X(user_import) X(user_set) \
+    X(user_rename) X(user_disable) X(user_enable) X(user_reset) X(user_unlock) X(user_retire) X(group_list) \
+    X(group_add) X(group_remove) X(mail_login) X(mail_test) X(directory_login) X(admin_revoke) \
+    X(backup_login) X(backup_run) X(backup_list) X(backup_restore) X(backup_confirm) X(backup_files) X(backup_test) \
+    X(backup_check) X(backup_prune) X(backup_key) X(backup_restic) X(backup_copy) X(backup_pull) X(backup_due) \
+    X(backup_cleanup) \
+    X(cluster_status) X(cluster_ticket) X(cluster_join) X(cluster_sync) X(cluster_confirm) X(cluster_takeover) \
+    X(cluster_remove) X(cluster_serve) X(cluster_drain) X(cluster_maintain) X(cluster_witness) X(ha_promote) \
+    X(ha_agent) X(ha_fence) X(ha_unfence) X(ha_follow) X(ha_apply)
+/* clang-format on */
+#define DECLARE(name) extern const struct rf_subcommand rf_cmd_##name;
+#define LIST(name) &rf_cmd_##name,
+
+COMMANDS(DECLARE)
+static const struct rf_subcommand *const commands[] = {COMMANDS(LIST)};
 
 /* In the help, each stands before its first command. */
 static const struct {

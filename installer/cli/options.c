@@ -60,7 +60,7 @@ static int set(const struct rf_option *option, void *target, rf_error **err)
 {
     if (option->value && !*optarg)
         return without_value(option, err);
-    if (!target)
+    if (!target || option->offset == RF_NO_MEMBER)
         return 0;
     char *member = (char *)target + option->offset;
     if (!option->value) {
@@ -106,12 +106,39 @@ int rf_options_parse(const struct rf_option *known, int argc, char **argv, void 
     return argc - optind;
 }
 
+char **rf_options_copy(int argc, char **argv)
+{
+    return memcpy(rf_alloc(((size_t)argc + 1) * sizeof(*argv)), argv, (size_t)argc * sizeof(*argv));
+}
+
 int rf_options_check(const struct rf_option *known, int argc, char **argv, rf_error **err)
 {
-    rf_autofree char **copy = rf_alloc(((size_t)argc + 1) * sizeof(*copy));
+    rf_autofree char **copy = rf_options_copy(argc, argv);
     char **words;
-    memcpy(copy, argv, (size_t)argc * sizeof(*copy));
     return rf_options_parse(known, argc, copy, NULL, &words, err);
+}
+
+struct rf_options_given rf_options_scan(const struct rf_option *known, int argc, char **argv)
+{
+    rf_autofree struct option *rows = for_getopt(known, count_of(known));
+    rf_autofree char **copy = rf_options_copy(argc, argv);
+    struct rf_options_given given = {0};
+    optind = opterr = 0;
+    for (int found; (found = getopt_long(argc, copy, ":", rows, NULL)) != -1;) {
+        if (found < FIRST)
+            continue;
+        given.effects |= known[found - FIRST].effects;
+        given.query |= known[found - FIRST].query;
+        given.json |= rf_same(known[found - FIRST].name, "json");
+    }
+    return given;
+}
+
+void rf_options_clear(const struct rf_option *known, void *target)
+{
+    for (size_t i = 0; i < count_of(known); i++)
+        if (known[i].many)
+            rf_argv_clear((struct rf_argv *)((char *)target + known[i].offset));
 }
 
 char *rf_options_text(const struct rf_option *known)

@@ -61,3 +61,15 @@ char *rf_ask_secret(const char *prompt)
     fputs("\n", stderr);
     return line;
 }
+
+int rf_print_qr_code(rf_runner *runner, const char *text, rf_error **err)
+{
+    const struct rf_command command = {
+        .argv = RF_ARGV("qrencode", "--type=ansiutf8"), .input = text, .input_size = strlen(text), .secret = true};
+    rf_autoresult struct rf_result result = {0};
+    if (rf_run(runner, &command, &result, err) < 0)
+        return -1;
+    fputs(result.out, stdout);
+    explicit_bzero(result.out, result.out_size);
+    return 0;
+}

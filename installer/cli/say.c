@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The program's words to the person who typed a command. */
 #include "base/core/error_prefix.h"
-#include "base/core/memory.h"
 #include "base/core/printable.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/run/inputs.h"
-
-#include <stdarg.h>
 
 int rf_say_error(rf_error *err)
 {
@@ -37,34 +34,4 @@ int rf_command_profile(const char *path, bool install, rf_profile **ret_profile)
         return rf_say_problems(&problems, RF_BAD_PROFILE);
     *ret_profile = RF_STEAL(profile);
     return RF_OK;
-}
-
-int rf_say_usage(const struct rf_subcommand *command, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    fprintf(stderr, "richtfest %s: ", command->name);
-    vfprintf(stderr, format, args);
-    va_end(args);
-    fprintf(stderr, "\nusage: richtfest %s %s\n", command->name, command->usage);
-    return RF_USAGE;
-}
-
-int rf_read_options(const struct rf_subcommand *command, int argc, char **argv, void *target, char ***ret_words)
-{
-    rf_autoerror rf_error *error = NULL;
-    int count = rf_options_parse(command->options, argc, argv, target, ret_words, &error);
-    rf_autofree char *why = rf_error_text(error);
-    if (count < 0)
-        rf_say_usage(command, "%s", why);
-    return count;
-}
-
-bool rf_read_options_only(const struct rf_subcommand *command, int argc, char **argv, void *target)
-{
-    char **words;
-    const int count = rf_read_options(command, argc, argv, target, &words);
-    if (count > 0)
-        rf_say_usage(command, "expected no arguments");
-    return count == 0;
 }

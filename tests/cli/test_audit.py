@@ -39,6 +39,22 @@ def test_a_boot_repair_is_logged(node, flag, count):
     assert len(entries(node)) == count
 
 
+def test_only_the_commands_that_read_are_not_logged(node):
+    names = {row["name"] for row in json.loads(node("manual", "commands").stdout) if not row["hidden"]}
+    for name in names:
+        assert node(*name.split(), "--unknown").returncode == 64
+    logged = {entry["message"].removeprefix("richtfest ") for entry in entries(node)}
+    assert {name for name in names - logged if not name.endswith((" list", " inspect"))} == {
+        "check", "inventory", "plan", "status", "load", "events", "audit", "profile show", "profile flatten", "new",
+        "handover", "recipe check", "cluster status", "report", "verify-boot"}
+
+
+@pytest.mark.parametrize(("flag", "count"), [("--list", 0), ("--delete", 2)])
+def test_listing_snapshots_is_not_logged(node, flag, count):
+    assert node("guest", "snapshot", flag).returncode == 64
+    assert len(entries(node)) == count
+
+
 def test_concurrent_commands_form_one_chain(node):
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         list(pool.map(act, [node] * 16))

@@ -40,6 +40,10 @@ def test_help_lists_every_command_and_the_exit_codes():
     assert "64 usage" in text
 
 
+def test_every_command_declares_its_effects():
+    assert [row["name"] for row in json.loads(run("manual", "commands").stdout) if not row["effects"]] == []
+
+
 @pytest.mark.parametrize("command", COMMANDS)
 def test_each_command_explains_itself(command):
     for words in (["help", *command.split()], [*command.split(), "--help"]):

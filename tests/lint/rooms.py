@@ -38,8 +38,7 @@ FOLDERS = {
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
 LIBVIRT_USERS = {
-    "installer/cli/node/cmd_guest.c", "postinstall/operations/snapshot.c",
-    "postinstall/node/facts.c", "postinstall/guest/disk.c", "postinstall/guest/settle.c",
+    "postinstall/operations/snapshot.c", "postinstall/node/facts.c", "postinstall/guest/disk.c", "postinstall/guest/settle.c",
     "postinstall/operations/guest_file.c", "postinstall/operations/guest_file.h", "postinstall/health/outage.c", "postinstall/plan_guest.c",
     "postinstall/operations/rollback.c", "postinstall/node/status.c",
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest-routes: the process of richtfest-routes.service. */
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/route_monitor.h"
 
@@ -10,34 +10,24 @@ struct options {
     const char *uri;
 };
 
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, uri, "connect", "URI", "connect to this libvirt URI"),
-    {0}};
-
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
+    const struct options *options = call->options;
     rf_autojson json_t *addresses = json_object();
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    for (int i = 0; i < count; i++) {
-        const char *equals = strchr(words[i], '=');
+    for (int i = 0; i < call->count; i++) {
+        const char *equals = strchr(call->words[i], '=');
         if (!equals)
-            return rf_say_usage(self, "expected GUEST=ADDRESS, got '%s'", words[i]);
-        json_object_setn_new(addresses, words[i], (size_t)(equals - words[i]), json_string(equals + 1));
+            return rf_usage(call, "expected GUEST=ADDRESS, got '%s'", call->words[i]);
+        json_object_setn_new(addresses, call->words[i], (size_t)(equals - call->words[i]), json_string(equals + 1));
     }
-    rf_error *error = NULL;
-    rf_route_monitor(options.uri ? options.uri : RF_LIBVIRT_URI, addresses, &error);
-    return rf_say_error(error);
+    rf_route_monitor(options->uri ? options->uri : RF_LIBVIRT_URI, addresses, err);
+    return -1;
 }
 
 const struct rf_subcommand rf_cmd_guest_routes = {
-    .name = "guest-routes",
-    .usage = "[--connect URI] [GUEST=ADDRESS...]",
+    RF_HIDDEN_COMMAND("guest-routes", "[--connect URI] [GUEST=ADDRESS...]", run),
     .summary = "keep a host route for each running guest",
-    .options = known,
-    .hidden = true,
-    .run = run,
+    RF_OPTIONS(RF_TEXT(uri, "connect", "URI", "connect to this libvirt URI")),
+    .words.max = RF_MANY,
+    .effects = RF_CHANGES_NODE,
 };

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest ha promote, and the commands that DRBD and Pacemaker's agents call. */
 #include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "postinstall/ha/agent.h"
 #include "postinstall/ha/disable.h"
-#include "postinstall/ha/drbd.h"
 #include "postinstall/ha/fence.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/ha/record.h"
@@ -21,48 +19,40 @@ static bool read_minor(const char *text, unsigned *ret_minor)
     return *text && !*end && minor < RF_DRBD_MINORS;
 }
 
-static bool read_fence(const struct rf_subcommand *self, int argc, char **argv, struct rf_fence *ret_fence)
+#define FENCE_WORDS .words = {5, 5, "expected five arguments, the third a DRBD minor number"}, .verbatim = true
+
+static int read_fence(struct rf_call *call, struct rf_fence *ret_fence)
 {
-    if (argc == 6) {
-        *ret_fence = (struct rf_fence){.guest = argv[1], .volume = argv[2], .self = argv[4], .peer = argv[5]};
-        if (read_minor(argv[3], &ret_fence->minor))
-            return true;
-    }
-    rf_say_usage(self, "expected five arguments, the third a DRBD minor number");
-    return false;
+    char **words = call->words;
+    *ret_fence = (struct rf_fence){.guest = words[0], .volume = words[1], .self = words[3], .peer = words[4]};
+    return read_minor(words[2], &ret_fence->minor) ? 0 : rf_wrong_words(call);
 }
 
-static int fence(const struct rf_subcommand *self, int argc, char **argv)
+static int fence(struct rf_call *call, rf_error **err)
 {
+    (void)err;
     struct rf_fence request;
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    return read_fence(self, argc, argv, &request) ? (int)rf_fence_peer(runner, &request) : RF_USAGE;
+    return read_fence(call, &request) < 0 ? -1 : (int)rf_fence_peer(rf_call_runner(call), &request);
 }
 
 const struct rf_subcommand rf_cmd_ha_fence = {
-    .name = "ha fence",
-    .usage = "GUEST VOLUME MINOR NODE PEER",
+    RF_HIDDEN_COMMAND("ha fence", "GUEST VOLUME MINOR NODE PEER", fence),
     .summary = "keep a disconnected replica from being promoted (DRBD's fence-peer handler)",
-    .hidden = true,
-    .run = fence,
+    FENCE_WORDS,
+    .effects = RF_CHANGES_CLUSTER,
 };
 
-static int unfence(const struct rf_subcommand *self, int argc, char **argv)
+static int unfence(struct rf_call *call, rf_error **err)
 {
     struct rf_fence request;
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_error *error = NULL;
-    if (!read_fence(self, argc, argv, &request))
-        return RF_USAGE;
-    return rf_unfence_peer(runner, &request, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return read_fence(call, &request) < 0 ? -1 : rf_unfence_peer(rf_call_runner(call), &request, err);
 }
 
 const struct rf_subcommand rf_cmd_ha_unfence = {
-    .name = "ha unfence",
-    .usage = "GUEST VOLUME MINOR NODE PEER",
+    RF_HIDDEN_COMMAND("ha unfence", "GUEST VOLUME MINOR NODE PEER", unfence),
     .summary = "let a resynchronized replica be promoted again (DRBD's unfence-peer handler)",
-    .hidden = true,
-    .run = unfence,
+    FENCE_WORDS,
+    .effects = RF_CHANGES_CLUSTER,
 };
 
 /* Pacemaker shows a line with this prefix as the reason of a failure. */
@@ -74,119 +64,90 @@ static int ocf_result(int outcome, const rf_error *error)
     return outcome < 0 ? OCF_ERR_GENERIC : OCF_SUCCESS;
 }
 
-static int agent(const struct rf_subcommand *self, int argc, char **argv)
+static int agent(struct rf_call *call, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autoerror rf_error *error = NULL;
+    const char *action = call->words[0], *guest = call->words[1];
+    rf_runner *runner = rf_call_runner(call);
     unsigned minor;
-    if (argc == 3 && rf_same(argv[1], "publish"))
-        return rf_record_publish(runner, argv[2], &error) < 0 ? rf_say_error(RF_STEAL(error)) : RF_OK;
-    if (argc != 4 || !read_minor(argv[3], &minor))
-        return rf_say_usage(self, "expected an action, a guest and a DRBD minor number");
-    const bool start = rf_same(argv[1], "start");
-    if (rf_same(argv[1], "monitor"))
-        return rf_agent_monitor(runner, argv[2]) ? OCF_SUCCESS : OCF_NOT_RUNNING;
-    if (!start && !rf_same(argv[1], "stop"))
-        return rf_say_usage(self, "unknown action %s", argv[1]);
-    const int outcome = start ? rf_agent_start(runner, argv[2], minor, &error) : rf_agent_stop(runner, argv[2], &error);
-    return ocf_result(outcome, error);
+    if (call->count == 2 && rf_same(action, "publish"))
+        return rf_record_publish(runner, guest, err);
+    if (call->count != 3 || !read_minor(call->words[2], &minor))
+        return rf_wrong_words(call);
+    const bool start = rf_same(action, "start");
+    if (rf_same(action, "monitor"))
+        return rf_agent_monitor(runner, guest) ? OCF_SUCCESS : OCF_NOT_RUNNING;
+    if (!start && !rf_same(action, "stop"))
+        return rf_usage(call, "unknown action %s", action);
+    const int outcome = start ? rf_agent_start(runner, guest, minor, err) : rf_agent_stop(runner, guest, err);
+    return ocf_result(outcome, *err);
 }
 
 const struct rf_subcommand rf_cmd_ha_agent = {
-    .name = "ha agent",
-    .usage = "start|stop|monitor GUEST MINOR, or publish GUEST",
+    RF_HIDDEN_COMMAND("ha agent", "start|stop|monitor GUEST MINOR, or publish GUEST", agent),
     .summary = "run an action of the resource agent ocf:richtfest:guest",
-    .hidden = true,
-    .run = agent,
+    .words = {2, 3, "expected an action, a guest and a DRBD minor number"},
+    .effects = RF_CHANGES_POWER | RF_CHANGES_CLUSTER,
+    .verbatim = true,
 };
 
-static int follow(const struct rf_subcommand *self, int argc, char **argv)
+static int follow(struct rf_call *call, rf_error **err)
 {
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    struct rf_step_env env = {.runner = runner};
-    rf_error *error = NULL;
-    if (rf_on_node_open_partly(&node, &error) < 0 || rf_ha_follow(node.model, &env, &error) < 0)
-        return rf_say_error(error);
+    struct rf_step_env env = {.runner = rf_call_runner(call)};
+    if (rf_ha_follow(call->node.model, &env, err) < 0)
+        return -1;
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_ha_follow = {
-    .name = "ha follow",
-    .usage = "",
+    RF_HIDDEN_COMMAND("ha follow", "", follow),
     .summary = "record in the cluster's bundle what Pacemaker has started on this node",
-    .hidden = true,
-    .run = follow,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_CHANGES_CLUSTER,
 };
 
-static int apply_steps(const rf_node_model *model, rf_error **err)
+static int apply_steps(struct rf_call *call, rf_error **err)
 {
+    const rf_node_model *model = call->node.model;
     rf_autoplan rf_plan *plan = rf_plan_new();
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    struct rf_step_env env = {.runner = runner, .events = rf_events_new(NULL)};
-    rf_events_add(env.events, rf_sink_console(STDERR_FILENO));
     for (size_t i = 0; i < model->guests_count; i++) {
         rf_ha_disks_plan_add(&model->guests[i], plan);
         rf_ha_guest_plan_add(&model->guests[i], plan);
     }
-    const int result = rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_NODE}, NULL, err);
-    rf_events_free(env.events);
-    return result;
-}
-
-static int apply(const struct rf_subcommand *self, int argc, char **argv)
-{
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_error *error = NULL;
-    if (rf_on_node_open_alone(&node, "richtfest ha apply", &error) < 0 || apply_steps(node.model, &error) < 0)
-        return rf_say_error(error);
-    return RF_OK;
+    return rf_plan_apply(plan, rf_call_env(call), &(struct rf_apply_options){.phase = RF_PHASE_NODE}, NULL, err);
 }
 
 const struct rf_subcommand rf_cmd_ha_apply = {
-    .name = "ha apply",
-    .usage = "",
+    RF_HIDDEN_COMMAND("ha apply", "", apply_steps),
     .summary = "run only the steps replicas/GUEST and ha/GUEST of the node's plan, even for a guest that cannot start",
-    .hidden = true,
-    .run = apply,
+    .access = RF_ACCESS_ALONE,
+    .effects = RF_CHANGES_GUEST | RF_CHANGES_CLUSTER,
 };
 
-struct promote_options {
+struct options {
     bool confirmed;
 };
 
-static const struct rf_option promote_known[] = {
-    RF_OPTION_FLAG(struct promote_options, confirmed, "accept-data-loss",
-                   "confirm that writes which only the other node has are lost"),
-    {0}};
-
-static int promote(const struct rf_subcommand *self, int argc, char **argv)
+static int check_promote(struct rf_call *call)
 {
-    struct promote_options options = {0};
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 1 || !options.confirmed)
-        return rf_say_usage(self, "name one guest, and confirm with --accept-data-loss");
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_error *error = NULL;
-    if (rf_on_node_open(&node, &error) < 0 || rf_ha_promote(node.model, runner, words[0], &error) < 0)
-        return rf_say_error(error);
-    printf("Pacemaker now starts %s on this node.\n", words[0]);
+    const struct options *options = call->options;
+    return options->confirmed ? 0 : rf_wrong_words(call);
+}
+
+static int promote(struct rf_call *call, rf_error **err)
+{
+    if (rf_ha_promote(call->node.model, rf_call_runner(call), call->words[0], err) < 0)
+        return -1;
+    printf("Pacemaker now starts %s on this node.\n", call->words[0]);
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_ha_promote = {
-    .name = "ha promote",
-    .usage = "GUEST --accept-data-loss",
+    RF_COMMAND("ha promote", "GUEST --accept-data-loss", promote),
     .summary = "on the node: start a highly available guest from a replica that may be stale",
-    .options = promote_known,
     .help = "Use this only if the other node is lost for good, and rebuild that node before it joins again.\n",
-    .run = promote,
+    RF_OPTIONS(RF_FLAG(confirmed, "accept-data-loss", "confirm that writes which only the other node has are lost")),
+    .words = {1, 1, "name one guest, and confirm with --accept-data-loss"},
+    .check = check_promote,
+    .access = RF_ACCESS_OPEN,
+    .effects = RF_CHANGES_POWER | RF_CHANGES_CLUSTER | RF_DESTROYS_DATA,
 };

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest cluster maintain, and the apt hook that points to it. */
 #include "base/core/file.h"
-#include "base/core/memory.h"
 #include "base/run/hangup.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/engine/leave.h"
-#include "installer/engine/on_node.h"
 #include "installer/run/node_lock.h"
-#include "installer/run/session.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/update/packages.h"
 #include "postinstall/update/record.h"
@@ -25,10 +22,6 @@ enum { HOOK_INPUT_MAX = 16 << 20 };
 struct options {
     bool force;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, force, "force", "go on even if a check fails; HA guests may restart or stay off"),
-    {0}};
 
 static void ignore(int number)
 {
@@ -71,50 +64,35 @@ static int run_outside(struct rf_leave *leave, char **argv, rf_error **err)
     return outcome;
 }
 
-static int maintain(const struct options *options, char **argv, rf_error **err)
+static int maintain(struct rf_call *call, rf_error **err)
 {
-    rf_autoproblems rf_problems ignored = {0};
-    rf_autoprofile rf_profile *profile = NULL;
-    rf_autolock struct rf_lock lock = {0};
-    if (rf_node_profile(&profile, &ignored, err) < 0)
-        return -1;
+    const struct options *options = call->options;
+    rf_profile *profile = call->node.profile;
     if (!profile->cluster.id)
         return rf_fail(err, RF_BAD_MACHINE, "this node is not a cluster member; run the command directly");
-    if (rf_node_lock(RF_RUN_DIR, WHAT, &lock, NULL, err) < 0)
+    if (rf_node_lock(RF_RUN_DIR, WHAT, &call->node.lock, NULL, err) < 0)
         return -1;
-    rf_autoerror rf_error *error = NULL;
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_TERMINAL, RF_STATE_EVENTS, profile->node.id);
-    struct rf_step_env env = {.runner = session.runner, .events = session.events};
-    rf_autoleave struct rf_leave leave = {
-        .profile = profile, .env = &env, .command = WHAT, .node_lock = &lock, .force = options->force};
-    run_outside(&leave, argv, &error);
-    rf_session_end(&session, error, "the maintenance command has finished");
-    return (int)rf_error_code(error);
-}
-
-static int run_maintain(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a command, such as: -- apt upgrade");
-    const int code = maintain(&options, words, &error);
-    return code < 0 ? rf_say_error(error) : code;
+    rf_call_session(call, RF_STATE_EVENTS, profile->node.id);
+    rf_autoleave struct rf_leave leave = {.profile = profile,
+                                          .env = rf_call_env(call),
+                                          .command = WHAT,
+                                          .node_lock = &call->node.lock,
+                                          .force = options->force};
+    run_outside(&leave, call->words, err);
+    return rf_call_end(call, *err, "the maintenance command has finished");
 }
 
 const struct rf_subcommand rf_cmd_cluster_maintain = {
-    .name = "cluster maintain",
-    .usage = "[--force] -- COMMAND …",
+    RF_COMMAND("cluster maintain", "[--force] -- COMMAND …", maintain),
     .summary = "run a command while this member is out of service",
-    .options = known,
     .help =
         "Checks the cluster and moves the HA guests like 'richtfest reboot', and stops Corosync and Pacemaker. After\n"
         "the command they start again, and the HA guests are protected again. Other guests keep running.\n"
         "Exit status 2: the node cannot leave now. Exit status 3: a move or the command failed.\n",
-    .run = run_maintain,
+    RF_OPTIONS(RF_FLAG(force, "force", "go on even if a check fails; HA guests may restart or stay off")),
+    .words = {1, RF_MANY, "expected a command, such as: -- apt upgrade"},
+    .access = RF_ACCESS_PROFILE,
+    .effects = RF_GIVES_ROOT | RF_CHANGES_NODE | RF_CHANGES_POWER | RF_CHANGES_CLUSTER,
 };
 
 static int check_packages(rf_error **err)
@@ -132,18 +110,8 @@ static int check_packages(rf_error **err)
                    names);
 }
 
-static int run_apt_guard(const struct rf_subcommand *self, int argc, char **argv)
-{
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    return check_packages(&error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_apt_guard = {
-    .name = "apt-guard",
-    .usage = "",
+    RF_SERVICE("apt-guard", check_packages),
     .summary = "stop apt from changing the packages of a running cluster stack",
-    .hidden = true,
-    .run = run_apt_guard,
+    .effects = RF_READS_NODE,
 };

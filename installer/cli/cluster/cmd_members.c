@@ -4,8 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/run/audit.h"
 #include "postinstall/ceph/maintain.h"
 #include "postinstall/cluster/membership.h"
@@ -22,23 +21,19 @@
 
 #define FORCE_HELP "proceed without a majority; confirms that all unreachable nodes are powered off"
 
-/* NULL after a usage message. */
-static const char *read_node(const struct rf_subcommand *self, int argc, char **argv, void *options)
+/* The word names a node. */
+static int check_node(struct rf_call *call)
 {
-    char **words;
-    const int count = rf_read_options(self, argc, argv, options, &words);
-    bool valid = count == 1 && *words[0];
-    for (const char *c = valid ? words[0] : ""; *c; c++)
+    bool valid = *call->words[0];
+    for (const char *c = call->words[0]; *c; c++)
         valid &= isascii(*c) && isgraph(*c);
-    if (!valid && count >= 0)
-        rf_say_usage(self, "expected one node id");
-    return valid ? words[0] : NULL;
+    return valid ? 0 : rf_wrong_words(call);
 }
 
 /* Synchronized first, so that the request goes to the current leader. */
 static rf_cluster *open_cluster(rf_runner *runner, rf_error **err)
 {
-    rf_autocluster rf_cluster *cluster = rf_node_check(err) == 0 ? rf_cluster_load("", err) : NULL;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster || (cluster->leader != cluster->self && rf_cluster_sync(cluster, runner, NULL, err) < 0))
         return NULL;
     return rf_cluster_load("", err);
@@ -79,18 +74,10 @@ static void print_lost(const char *host)
     }
 }
 
-struct ticket_options {
+struct options {
     const char *expires, *output;
-    bool replace, force;
+    struct rf_ticket_order order;
 };
-
-static const struct rf_option ticket_known[] = {
-    RF_OPTION_TEXT(struct ticket_options, expires, "expires", "DURATION", "set the lifetime: 30m, 24h (default), 7d"),
-    RF_OPTION_FLAG(struct ticket_options, replace, "replace",
-                   "rebuild a member that is powered off: revoke its keys and mark its guests' disks as lost"),
-    RF_OPTION_FLAG(struct ticket_options, force, "force", FORCE_HELP),
-    RF_OPTION_TEXT(struct ticket_options, output, "output", "FILE", "write the ticket to FILE, with mode 0600"),
-    {0}};
 
 /* A replaced node is presumed dead, so this is no refusal. It must be asked before its key is revoked. */
 static void warn_of_copies(rf_runner *runner, const char *name)
@@ -103,9 +90,24 @@ static void warn_of_copies(rf_runner *runner, const char *name)
                 name);
 }
 
-static int issue(const struct rf_ticket_order *order, const char *output, rf_error **err)
+static int check_ticket(struct rf_call *call)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
+    struct options *options = call->options;
+    options->order.node = call->words[0];
+    if (check_node(call) < 0)
+        return -1;
+    if (options->order.force && !options->order.replace)
+        return rf_usage(call, "--force requires --replace");
+    if (rf_ticket_lifetime(options->expires, &options->order.seconds, &call->error) < 0)
+        return rf_wrap(&call->error, "--expires");
+    return 0;
+}
+
+static int issue(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    const struct rf_ticket_order *order = &options->order;
+    rf_runner *runner = rf_call_runner(call);
     rf_autocluster rf_cluster *cluster = open_cluster(runner, err);
     if (cluster && order->replace && check_placement(cluster, runner, err) < 0)
         return -1;
@@ -117,9 +119,9 @@ static int issue(const struct rf_ticket_order *order, const char *output, rf_err
     rf_autofree char *date = rf_date_text(time(NULL) + order->seconds);
     rf_audit("cluster-ticket", "issued a ticket for %s, valid until %s", order->node, date);
     rf_autosecret char *line = rf_format("%s\n", ticket);
-    if (!output)
+    if (!options->output)
         fputs(line, stdout);
-    else if (rf_write_file(output, line, strlen(line), 0600, err) < 0)
+    else if (rf_write_file(options->output, line, strlen(line), 0600, err) < 0)
         return rf_wrap(err, "cannot save the ticket; repeat the command");
     fprintf(stderr, "The ticket lets %s join once, until %s. Keep it secret: it gives access to the whole cluster.\n",
             order->node, date);
@@ -127,38 +129,23 @@ static int issue(const struct rf_ticket_order *order, const char *output, rf_err
     return 0;
 }
 
-static int run_ticket(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct ticket_options options = {.expires = "24h"};
-    rf_error *error = NULL;
-    const char *node = read_node(self, argc, argv, &options);
-    if (!node)
-        return RF_USAGE;
-    if (options.force && !options.replace)
-        return rf_say_usage(self, "--force requires --replace");
-    struct rf_ticket_order order = {.node = node, .replace = options.replace, .force = options.force};
-    if (rf_ticket_lifetime(options.expires, &order.seconds, &error) < 0) {
-        rf_wrap(&error, "--expires");
-        return rf_say_error(error);
-    }
-    return issue(&order, options.output, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_cluster_ticket = {
-    .name = "cluster ticket",
-    .usage = "NODE [--expires DURATION] [--replace [--force]] [--output FILE]",
+    RF_COMMAND("cluster ticket", "NODE [--expires DURATION] [--replace [--force]] [--output FILE]", issue),
     .summary = "create a one-time ticket that lets a node join",
-    .options = ticket_known,
     .help = "NODE must be listed in cluster.nodes. A new ticket revokes an earlier one for the same node.\n"
             "Use it with `image customize --ticket`, `install --ticket` or `cluster join`.\n",
-    .run = run_ticket,
+    RF_OPTIONS(RF_TEXT(expires, "expires", "DURATION", "set the lifetime: 30m, 24h (default), 7d"),
+               RF_FLAG(order.replace, "replace",
+                       "rebuild a member that is powered off: revoke its keys and mark its guests' disks as lost",
+                       .effects = RF_DESTROYS_DATA),
+               RF_FLAG(order.force, "force", FORCE_HELP),
+               RF_TEXT(output, "output", "FILE", "write the ticket to FILE, with mode 0600", .effects = RF_USES_FILES)),
+    RF_DEFAULTS(.expires = "24h"),
+    .words = {1, 1, "expected one node id"},
+    .check = check_ticket,
+    .access = RF_ACCESS_NODE,
+    .effects = RF_REVEALS_SECRETS | RF_CHANGES_CLUSTER,
 };
-
-static const struct rf_option remove_known[] = {
-    RF_OPTION_FLAG(struct rf_removal, abandon, "abandon-guests",
-                   "confirm that NODE is permanently off; its guests are placed on this node, without their disks"),
-    RF_OPTION_FLAG(struct rf_removal, force, "force", FORCE_HELP),
-    {0}};
 
 /* A member whose own profile is broken can still remove another. */
 static int check_copies(rf_runner *runner, const struct rf_removal *removal, rf_error **err)
@@ -194,38 +181,41 @@ static int drain_ceph(const rf_cluster *cluster, rf_runner *runner, const struct
     return 0;
 }
 
-static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
+static int run_remove(struct rf_call *call, rf_error **err)
 {
-    struct rf_removal removal = {0};
-    rf_error *error = NULL;
-    removal.node = read_node(self, argc, argv, &removal);
-    if (!removal.node)
-        return RF_USAGE;
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autocluster rf_cluster *cluster = open_cluster(runner, &error);
-    rf_autojson json_t *kept = cluster && !removal.abandon ? rf_copies_kept_on(cluster, runner, removal.node) : NULL;
-    if (!cluster || check_placement(cluster, runner, &error) < 0 || check_copies(runner, &removal, &error) < 0 ||
-        drain_ceph(cluster, runner, &removal, &error) < 0 ||
-        rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
-        rf_cluster_remove(cluster, runner, &removal, &error) < 0)
-        return rf_say_error(error);
-    rf_audit("cluster-remove", "removed %s", removal.node);
+    struct rf_removal *removal = call->options;
+    removal->node = call->words[0];
+    rf_runner *runner = rf_call_runner(call);
+    rf_autocluster rf_cluster *cluster = open_cluster(runner, err);
+    rf_autojson json_t *kept = cluster && !removal->abandon ? rf_copies_kept_on(cluster, runner, removal->node) : NULL;
+    if (!cluster || check_placement(cluster, runner, err) < 0 || check_copies(runner, removal, err) < 0 ||
+        drain_ceph(cluster, runner, removal, err) < 0 || rf_ha_before_remove(cluster, runner, removal->node, err) < 0 ||
+        rf_cluster_remove(cluster, runner, removal, err) < 0)
+        return -1;
+    rf_audit("cluster-remove", "removed %s", removal->node);
     printf("%s is removed and its keys are revoked. Delete it from cluster.nodes and apply the profile.\n"
            "Wipe its disks before giving them away: they held the cluster's secrets.\n"
            "The CA key, the VPN keys and the backup repository's password and credentials are unchanged. If the node\n"
            "is not trusted, replace the credentials on the backup server and run `richtfest backup login`.\n",
-           removal.node);
-    print_kept(removal.node, kept);
+           removal->node);
+    print_kept(removal->node, kept);
     print_lost(cluster->self->id);
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_cluster_remove = {
-    .name = "cluster remove",
-    .usage = "NODE [--abandon-guests] [--force]",
+    RF_COMMAND("cluster remove", "NODE [--abandon-guests] [--force]", run_remove),
     .summary = "remove a node from the cluster and revoke its keys",
-    .options = remove_known,
     .help = "Run it on a member that stays, after `cluster drain NODE`.\n"
             "For a node that has not joined, it revokes the ticket.\n",
-    .run = run_remove,
+    RF_OPTIONS_OF(
+        struct rf_removal,
+        RF_OPTION_FLAG(struct rf_removal, abandon, "abandon-guests",
+                       "confirm that NODE is permanently off; its guests are placed on this node, without their disks",
+                       .effects = RF_DESTROYS_DATA),
+        RF_OPTION_FLAG(struct rf_removal, force, "force", FORCE_HELP)),
+    .words = {1, 1, "expected one node id"},
+    .check = check_node,
+    .access = RF_ACCESS_NODE,
+    .effects = RF_CHANGES_CLUSTER,
 };

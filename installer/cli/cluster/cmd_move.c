@@ -2,69 +2,47 @@
 /* richtfest guest move and cluster drain. */
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "installer/cli/node/guest_result.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/rpc/move_client.h"
 #include "installer/rpc/move_unit.h"
-#include "installer/run/session.h"
-#include "postinstall/cluster/update.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/move/drain.h"
 
-#include <signal.h>
-#include <string.h>
-
 struct options {
-    bool offline, allow_offline, drop_snapshots, undo, json;
+    bool offline, allow_offline, drop_snapshots, undo;
     const char *bandwidth, *pool, *disk;
+    struct rf_move_request request; /* from those above */
 };
 
 #define MOVE_OPTIONS                                                                                                   \
-    RF_OPTION_FLAG(struct options, offline, "offline", "shut a running guest down for the move; keeps its snapshots"), \
-        RF_OPTION_FLAG(struct options, allow_offline, "allow-offline", "do so only if the guest cannot move live"),    \
-        RF_OPTION_FLAG(struct options, drop_snapshots, "drop-snapshots",                                               \
-                       "allow a live move to discard your snapshots"),                                                 \
-        RF_OPTION_TEXT(struct options, bandwidth, "bandwidth", "SIZE",                                                 \
-                       "copy at most SIZE per second, such as 50MB; default: cluster.bandwidth")
+    RF_FLAG(offline, "offline", "shut a running guest down for the move; keeps its snapshots"),                        \
+        RF_FLAG(allow_offline, "allow-offline", "do so only if the guest cannot move live"),                           \
+        RF_FLAG(drop_snapshots, "drop-snapshots", "allow a live move to discard your snapshots",                       \
+                .effects = RF_DESTROYS_DATA),                                                                          \
+        RF_TEXT(bandwidth, "bandwidth", "SIZE",                                                                        \
+                "copy at most SIZE per second, such as 50MB; default: cluster.bandwidth")
 
-static const struct rf_option move_known[] = {
-    MOVE_OPTIONS,
-    RF_OPTION_ONCE(struct options, pool, "pool", "NAME", "move the disks to this pool, of NODE or else of this node"),
-    RF_OPTION_ONCE(struct options, disk, "disk", "N", "put only this disk into that pool; 1 is the boot disk"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
-    {0}};
-static const struct rf_option drain_known[] = {
-    MOVE_OPTIONS,
-    RF_OPTION_FLAG(struct options, undo, "undo", "let the node take guests again; moves none back"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
-    {0}};
-
-/* Returns the words, or NULL after a usage message. */
-static char **parse(const struct rf_subcommand *self, int argc, char **argv, int wanted, struct options *options,
-                    struct rf_move_request *request)
+/* In the service, the events go to the command that has started it. */
+static int check_request(struct rf_call *call)
 {
-    char **words;
-    const int count = rf_read_options(self, argc, argv, options, &words);
+    struct options *options = call->options;
+    struct rf_move_request *request = &options->request;
     *request = (struct rf_move_request){.offline = options->offline,
                                         .allow_offline = options->allow_offline,
                                         .drop_snapshots = options->drop_snapshots,
-                                        .pool = options->pool};
-    if (count < 0)
-        return NULL;
-    if (count != wanted && !(options->pool && count == 1))
-        rf_say_usage(self, "expected %s", wanted == 1 ? "a node" : "a guest and a node, or a guest and --pool");
-    else if (options->disk && (!options->pool || !rf_disk_index_parse(options->disk, &request->disk)))
-        rf_say_usage(self, "--disk needs --pool and a number from 1 to %d", RF_GUEST_DISKS_MAX);
-    else if (options->bandwidth &&
-             (rf_parse_size(options->bandwidth, &request->bandwidth, NULL) < 0 || request->bandwidth < RF_MIB))
-        rf_say_usage(self, "--bandwidth needs a size of at least 1MiB, such as 50MB");
-    else {
-        request->disk += options->disk != NULL;
-        request->target = count == 2 ? words[1] : NULL;
-        return words;
-    }
-    return NULL;
+                                        .pool = options->pool,
+                                        .target = call->words[1]};
+    if (call->count < call->command->words.max && !options->pool)
+        return rf_wrong_words(call);
+    if (options->disk && (!options->pool || !rf_disk_index_parse(options->disk, &request->disk)))
+        return rf_usage(call, "--disk needs --pool and a number from 1 to %d", RF_GUEST_DISKS_MAX);
+    if (options->bandwidth &&
+        (rf_parse_size(options->bandwidth, &request->bandwidth, NULL) < 0 || request->bandwidth < RF_MIB))
+        return rf_usage(call, "--bandwidth needs a size of at least 1MiB, such as 50MB");
+    request->disk += options->disk != NULL;
+    call->audience = rf_move_in_unit() ? RF_AUDIENCE_JSON : call->audience;
+    call->output = options->undo ? RF_OUTPUT_WRAPPED : call->output;
+    return 0;
 }
 
 static char *outcome_of(const struct rf_move_request *request)
@@ -88,83 +66,57 @@ static int move_and_report(struct rf_step_env *env, const struct rf_move_request
     return 0;
 }
 
-/* The command line for the service. `command` is the subcommand's two words. The caller frees the array. */
-static const char **repeat(const char *const *command, int argc, char **argv)
+/* Returns 1 if the move is for this process to do, and otherwise has the service richtfest-KIND-SUBJECT do it. */
+static int delegate(struct rf_call *call, const char *group, const char *kind, rf_error **err)
 {
-    const char **words = rf_alloc(((size_t)argc + 2) * sizeof(*words));
-    memcpy(words, command, 2 * sizeof(*words));
-    memcpy(words + 2, argv + 1, ((size_t)argc - 1) * sizeof(*words));
-    words[argc + 1] = NULL;
-    return words;
+    rf_autoargv struct rf_argv again = {0};
+    rf_argv_list(&again, RF_ARGV(group, kind));
+    rf_argv_list(&again, (const char *const *)call->argv + 1);
+    rf_argv_add(&again, NULL);
+    const struct rf_move_unit unit = {kind, call->words[0], again.words};
+    if (!rf_move_needs_unit(&unit))
+        return 1;
+    return rf_move_unit_run(&unit, rf_call_env(call), err) < 0 ? -1 : 0;
 }
 
-struct task {
-    struct rf_move_unit unit;
-    int (*run)(struct rf_step_env *env, const void *arg, rf_error **err);
-    const void *arg;
-    bool json;
-    const char *success; /* the message of the last event */
-};
-
-static int run_task(const struct task *task)
+/* The service reports its error only as an event. */
+static int finish(struct rf_call *call, const char *success)
 {
-    rf_error *error = NULL;
-    const bool inside = rf_move_in_unit(), events = inside || task->json;
-    if (inside)
-        signal(SIGPIPE, SIG_IGN);
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, events ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "cluster");
-    struct rf_step_env env = {.runner = session.runner, .events = session.events};
-    if (rf_node_check(&error) == 0 && rf_move_needs_unit(&task->unit))
-        rf_move_unit_run(&task->unit, &env, &error);
-    else if (!error)
-        task->run(&env, task->arg, &error);
-    if (events)
-        rf_session_end(&session, error, task->success);
-    if (!error || !inside)
-        return error ? rf_say_error(error) : RF_OK;
-    rf_autoerror rf_error *reported = error;
-    return rf_error_code(reported);
+    if (call->audience == RF_AUDIENCE_JSON)
+        rf_call_end(call, call->error, success);
+    return call->error && !rf_move_in_unit() ? -1 : (int)rf_error_code(call->error);
 }
 
-static int move_quietly(struct rf_step_env *env, const void *request, rf_error **err)
+static int move(struct rf_call *call, rf_error **err)
 {
-    return rf_move_dispatch(env, request, err);
-}
-
-static int move_aloud(struct rf_step_env *env, const void *request, rf_error **err)
-{
-    return move_and_report(env, request, err);
-}
-
-static int move(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    struct rf_move_request request;
-    rf_autofree const char **again = repeat(RF_ARGV("guest", "move"), argc, argv);
-    char **words = parse(self, argc, argv, 2, &options, &request);
-    if (!words)
-        return RF_USAGE;
-    request.guest = words[0];
-    rf_autofree char *message = outcome_of(&request);
-    const struct task task = {
-        {"move", request.guest, again}, options.json ? move_quietly : move_aloud, &request, options.json, message};
-    return run_task(&task);
+    struct options *options = call->options;
+    struct rf_move_request *request = &options->request;
+    request->guest = call->words[0];
+    rf_autofree char *message = outcome_of(request);
+    if (delegate(call, "guest", "move", err) > 0)
+        (call->json ? rf_move_dispatch : move_and_report)(rf_call_env(call), request, err);
+    return finish(call, message);
 }
 
 const struct rf_subcommand rf_cmd_guest_move = {
-    .name = "guest move",
-    .usage = "GUEST [NODE] [--pool NAME [--disk N]] [--offline | --allow-offline] [--drop-snapshots] [--bandwidth "
-             "SIZE] [--json]",
+    RF_COMMAND("guest move",
+               "GUEST [NODE] [--pool NAME [--disk N]] [--offline | --allow-offline] [--drop-snapshots] [--bandwidth "
+               "SIZE] [--json]",
+               move),
     .summary = "move a guest to another cluster member or pool",
-    .options = move_known,
     .help =
         "A running guest keeps running, with its address and its connections inside the cluster. Unless it has\n"
         "`ha: true`, a live move discards its snapshots; your own need --drop-snapshots. Ctrl-C undoes the move.\n"
         "It runs as the service richtfest-move-GUEST, and continues if your session is dropped.\n"
         "Exit status 2: the move was refused and nothing changed. Exit status 3: it failed; the message says where\n"
         "the guest is.\n",
-    .run = move,
+    RF_OPTIONS(MOVE_OPTIONS, RF_ONCE(pool, "pool", "NAME", "move the disks to this pool, of NODE or else of this node"),
+               RF_ONCE(disk, "disk", "N", "put only this disk into that pool; 1 is the boot disk"), RF_OPTION_EVENTS),
+    .words = {1, 2, "expected a guest and a node, or a guest and --pool"},
+    .check = check_request,
+    .access = RF_ACCESS_NODE,
+    .output = RF_OUTPUT_SESSION,
+    .effects = RF_CHANGES_GUEST | RF_CHANGES_POWER | RF_CHANGES_CLUSTER,
 };
 
 static int move_with_event(struct rf_step_env *env, const struct rf_move_request *request, rf_error **err)
@@ -176,9 +128,8 @@ static int move_with_event(struct rf_step_env *env, const struct rf_move_request
     return 0;
 }
 
-static int drain_node(struct rf_step_env *env, const void *arg, rf_error **err)
+static int drain_node(struct rf_step_env *env, const struct rf_drain *drain, rf_error **err)
 {
-    const struct rf_drain *drain = arg;
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster || rf_drain_run(cluster, env, drain, err) < 0)
         return -1;
@@ -188,44 +139,42 @@ static int drain_node(struct rf_step_env *env, const void *arg, rf_error **err)
     return 0;
 }
 
-static int undo_drain(const char *node, rf_error **err)
+static int undo_drain(rf_runner *runner, const char *node, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autocluster rf_cluster *cluster = rf_node_check(err) < 0 ? NULL : rf_cluster_load("", err);
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster || rf_drain_mark(cluster, runner, node, false, err) < 0)
         return -1;
     printf("%s takes guests again\n", node);
     return 0;
 }
 
-static int drain(const struct rf_subcommand *self, int argc, char **argv)
+static int drain(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    struct rf_drain job = {.move = move_and_report, .cancelled = rf_move_cancelled};
-    rf_autofree const char **again = repeat(RF_ARGV("cluster", "drain"), argc, argv);
-    char **words = parse(self, argc, argv, 1, &options, &job.options);
-    rf_error *error = NULL;
-    if (!words)
-        return RF_USAGE;
-    job.node = words[0];
-    if (options.undo) {
-        rf_events *events = options.json ? rf_guest_events_begin() : NULL;
-        undo_drain(job.node, &error);
-        return rf_guest_events_end(events, error);
-    }
-    if (options.json)
-        job.move = move_with_event;
-    const struct task task = {{"drain", job.node, again}, drain_node, &job, options.json, NULL};
-    return run_task(&task);
+    const struct options *options = call->options;
+    const struct rf_drain job = {.node = call->words[0],
+                                 .options = options->request,
+                                 .move = call->json ? move_with_event : move_and_report,
+                                 .cancelled = rf_move_cancelled};
+    if (options->undo)
+        return undo_drain(rf_call_runner(call), job.node, err);
+    if (delegate(call, "cluster", "drain", err) > 0)
+        drain_node(rf_call_env(call), &job, err);
+    return finish(call, NULL);
 }
 
 const struct rf_subcommand rf_cmd_cluster_drain = {
-    .name = "cluster drain",
-    .usage = "NODE [--offline | --allow-offline] [--drop-snapshots] [--bandwidth SIZE] [--json] | NODE --undo",
+    RF_COMMAND("cluster drain",
+               "NODE [--offline | --allow-offline] [--drop-snapshots] [--bandwidth SIZE] [--json] | NODE --undo",
+               drain),
     .summary = "move all guests and the leadership away from a member",
-    .options = drain_known,
     .help = "Each guest goes to the member with the most free memory that accepts it. The node takes no guests until\n"
             "--undo. Exit status 3: some guests could not move; fix the listed causes and run the command again.\n"
             "It runs as the service richtfest-drain-NODE, and continues if your session is dropped.\n",
-    .run = drain,
+    RF_OPTIONS(MOVE_OPTIONS, RF_FLAG(undo, "undo", "let the node take guests again; moves none back"),
+               RF_OPTION_EVENTS),
+    .words = {1, 1, "expected a node"},
+    .check = check_request,
+    .access = RF_ACCESS_NODE,
+    .output = RF_OUTPUT_SESSION,
+    .effects = RF_CHANGES_GUEST | RF_CHANGES_POWER | RF_CHANGES_CLUSTER,
 };

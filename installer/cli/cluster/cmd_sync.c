@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest cluster sync, join, confirm and takeover: the commands that end by synchronizing this node. */
-#include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/jobs/sync.h"
 #include "installer/run/node_lock.h"
 #include "postinstall/cluster/bundle.h"
@@ -13,14 +11,11 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/front_home.h"
 #include "postinstall/ha/qdevice.h"
-#include "postinstall/network/cluster_steps.h"
 
-static int run_sync(const struct rf_subcommand *self, int argc, char **argv)
+static int run_sync(struct rf_call *call, rf_error **err)
 {
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    const int code = rf_sync_node(runner, rf_say_error);
+    (void)err;
+    const int code = rf_sync_node(rf_call_runner(call), rf_say_error);
     rf_autocluster rf_cluster *cluster = code == RF_OK ? rf_cluster_load("", NULL) : NULL;
     if (cluster)
         printf("%s has bundle %lld of cluster %s; the leader is %s.\n", cluster->self->id,
@@ -29,12 +24,11 @@ static int run_sync(const struct rf_subcommand *self, int argc, char **argv)
 }
 
 const struct rf_subcommand rf_cmd_cluster_sync = {
-    .name = "cluster sync",
-    .usage = "",
+    RF_COMMAND("cluster sync", "", run_sync),
     .summary = "exchange shared state with the other nodes now",
     .help = "A timer does this every minute. If anything has changed, `apply --node` follows in the background.\n"
             "Exit status 2: this node is not a member. Exit status 3: it could not synchronize.\n",
-    .run = run_sync,
+    .effects = RF_CHANGES_NODE | RF_CHANGES_CLUSTER,
 };
 
 /* The command has succeeded; the service does the rest, and retries it. */
@@ -44,38 +38,34 @@ static int sync_in_background(rf_runner *runner)
     return RF_OK;
 }
 
-static int run_join(const struct rf_subcommand *self, int argc, char **argv)
+static int run_join(struct rf_call *call, rf_error **err)
 {
     rf_autoticket struct rf_ticket ticket = {0};
-    rf_autolock struct rf_lock lock = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected the ticket's file, or - for standard input");
-    if (rf_node_check(&error) < 0 || rf_ticket_read(words[0], &ticket, &error) < 0 ||
-        rf_node_lock(RF_RUN_DIR, "richtfest cluster join", &lock, NULL, &error) < 0 ||
-        rf_cluster_join("", runner, &ticket, &error) < 0 || rf_cluster_listen("", runner, &error) < 0)
-        return rf_say_error(error);
+    rf_runner *runner = rf_call_runner(call);
+    if (rf_ticket_read(call->words[0], &ticket, err) < 0 ||
+        rf_node_lock(RF_RUN_DIR, "richtfest cluster join", &call->node.lock, NULL, err) < 0 ||
+        rf_cluster_join("", runner, &ticket, err) < 0 || rf_cluster_listen("", runner, err) < 0)
+        return -1;
     printf("%s has joined cluster %s and is being configured; see `richtfest status --cluster`.\n", ticket.node,
            ticket.cluster);
     return sync_in_background(runner);
 }
 
 const struct rf_subcommand rf_cmd_cluster_join = {
-    .name = "cluster join",
-    .usage = "FILE|-",
+    RF_COMMAND("cluster join", "FILE|-", run_join),
     .summary = "join a cluster with a ticket",
     .help = "The node must have no guests. The cluster's admins, guests, access settings and CA replace its own.\n"
             "If the join is interrupted, repeat it with the same ticket.\n"
             "Exit status 1 or 2: the ticket or the node was refused. Exit status 3: it failed; try again.\n",
-    .run = run_join,
+    .words = {1, 1, "expected the ticket's file, or - for standard input"},
+    .access = RF_ACCESS_NODE,
+    .effects = RF_USES_FILES | RF_GIVES_ROOT | RF_CHANGES_NODE | RF_CHANGES_CLUSTER,
+    .takes_secret = true,
 };
 
 static rf_cluster *survey(rf_runner *runner, json_t **ret_answers, rf_error **err)
 {
-    rf_autocluster rf_cluster *cluster = rf_node_check(err) == 0 ? rf_cluster_load("", err) : NULL;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     return cluster && rf_cluster_sync(cluster, runner, ret_answers, err) == 0 ? rf_cluster_load("", err) : NULL;
 }
 
@@ -104,42 +94,33 @@ static int confirm(const rf_cluster *cluster, const json_t *answers, rf_error **
     return alone && rf_qdevice_go_alone(err) < 0 ? -1 : rf_cluster_confirm("", err);
 }
 
-static int run_confirm(const struct rf_subcommand *self, int argc, char **argv)
+static int run_confirm(struct rf_call *call, rf_error **err)
 {
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_runner *runner = rf_call_runner(call);
     rf_autojson json_t *answers = NULL;
-    rf_error *error = NULL;
-    rf_autocluster rf_cluster *cluster = survey(runner, &answers, &error);
-    if (!cluster || check_not_revoked(answers, &error) < 0 || confirm(cluster, answers, &error) < 0)
-        return rf_say_error(error);
+    rf_autocluster rf_cluster *cluster = survey(runner, &answers, err);
+    if (!cluster || check_not_revoked(answers, err) < 0 || confirm(cluster, answers, err) < 0)
+        return -1;
     printf("The guests placed on %s are being started; see `richtfest status`.\n", cluster->self->id);
     return sync_in_background(runner);
 }
 
 const struct rf_subcommand rf_cmd_cluster_confirm = {
-    .name = "cluster confirm",
-    .usage = "",
+    RF_COMMAND("cluster confirm", "", run_confirm),
     .summary = "start this node's guests although no majority has answered since it booted",
     .help = "Use it only if no other node has taken over this node's guests while it was off.\n"
             "In a pair with high availability, the other node must be powered off: this node then asks the witness\n"
             "for its vote without having met it.\n",
-    .run = run_confirm,
+    .access = RF_ACCESS_NODE,
+    .effects = RF_CHANGES_POWER | RF_CHANGES_CLUSTER,
 };
 
-struct takeover_options {
+struct options {
     bool off, force;
 };
 
-static const struct rf_option takeover_known[] = {
-    RF_OPTION_FLAG(struct takeover_options, off, "leader-is-off", "confirm that the unreachable leader is powered off"),
-    RF_OPTION_FLAG(struct takeover_options, force, "force",
-                   "proceed without a majority of the other nodes; their newer changes are lost"),
-    {0}};
-
-static int take_over(const rf_cluster *cluster, rf_runner *runner, const json_t *answers,
-                     const struct takeover_options *options, rf_error **err)
+static int take_over(const rf_cluster *cluster, rf_runner *runner, const json_t *answers, const struct options *options,
+                     rf_error **err)
 {
     const char *leader = cluster->leader->id;
     if (cluster->leader == cluster->self)
@@ -170,29 +151,27 @@ static int claim_front(rf_runner *runner, rf_error **err)
     return cluster ? rf_front_home_claim(cluster, runner, err) : -1;
 }
 
-static int run_takeover(const struct rf_subcommand *self, int argc, char **argv)
+static int run_takeover(struct rf_call *call, rf_error **err)
 {
-    struct takeover_options options = {0};
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    rf_autorunner rf_runner *runner = rf_runner_real();
+    const struct options *options = call->options;
+    rf_runner *runner = rf_call_runner(call);
     rf_autojson json_t *answers = NULL;
-    rf_error *error = NULL;
-    rf_autocluster rf_cluster *cluster = survey(runner, &answers, &error);
-    if (!cluster || take_over(cluster, runner, answers, &options, &error) < 0 || claim_front(runner, &error) < 0)
-        return rf_say_error(error);
+    rf_autocluster rf_cluster *cluster = survey(runner, &answers, err);
+    if (!cluster || take_over(cluster, runner, answers, options, err) < 0 || claim_front(runner, err) < 0)
+        return -1;
     printf("%s is the leader of cluster %s.\n", cluster->self->id, cluster->id);
     return sync_in_background(runner);
 }
 
 const struct rf_subcommand rf_cmd_cluster_takeover = {
-    .name = "cluster takeover",
-    .usage = "[--leader-is-off [--force]]",
+    RF_COMMAND("cluster takeover", "[--leader-is-off [--force]]", run_takeover),
     .summary = "make this node the cluster's leader",
-    .options = takeover_known,
     .help = "The leader records all changes and serves HTTPS and the VPN. No guest moves.\n"
             "A running leader hands over by itself; a former leader follows the new one when it returns.\n"
             "With high availability and without cluster.front.switch_url, HTTPS and the VPN return to this node after\n"
             "each failure from now on, so point DNS at it.\n",
-    .run = run_takeover,
+    RF_OPTIONS(RF_FLAG(off, "leader-is-off", "confirm that the unreachable leader is powered off"),
+               RF_FLAG(force, "force", "proceed without a majority of the other nodes; their newer changes are lost")),
+    .access = RF_ACCESS_NODE,
+    .effects = RF_CHANGES_POWER | RF_CHANGES_CLUSTER,
 };

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest cluster witness: sets up the host that provides the third vote. */
 #include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/remote/ssh.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/network/mesh.h"
@@ -16,13 +15,6 @@ struct options {
     const char *identity, *port, *key;
     bool script;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, identity, "identity", "FILE", "log in with this SSH private key"),
-    RF_OPTION_TEXT(struct options, port, "port", "PORT", "connect to this SSH port"),
-    RF_OPTION_FLAG(struct options, script, "script", "print the setup script instead of running it over SSH"),
-    RF_OPTION_TEXT(struct options, key, "key", "KEY", "register the public key that the script printed"),
-    {0}};
 
 static int feed(void *script, int fd, rf_error **err)
 {
@@ -53,9 +45,8 @@ static char *set_up(const char *host, const struct options *options, char *scrip
     return rf_strdup(last);
 }
 
-static int record(const rf_cluster *cluster, const char *key, rf_error **err)
+static int record(rf_runner *runner, const rf_cluster *cluster, const char *key, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
     if (!rf_mesh_key_valid(key))
         return rf_fail(err, RF_FAILED, "\"%s\" is not a WireGuard public key", key);
     rf_autojson json_t *patch = json_pack("{s:{s:{s:s}}}", "settings", "witness", "mesh_key", key);
@@ -65,50 +56,51 @@ static int record(const rf_cluster *cluster, const char *key, rf_error **err)
     return 0;
 }
 
-static int witness(const char *host, const struct options *options, rf_error **err)
+static int check(struct rf_call *call)
 {
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autocluster rf_cluster *cluster = rf_on_node_open(&node, err) < 0 ? NULL : rf_cluster_load("", err);
+    const struct options *options = call->options;
+    const char *host = call->words[0];
+    const bool ssh = host || options->identity || options->port;
+    if (ssh + options->script + (options->key != NULL) > 1)
+        return rf_wrong_words(call);
+    if (host && *host == '-')
+        return rf_usage(call, "\"%s\" is not an SSH destination", host);
+    if (options->key && !rf_mesh_key_valid(options->key))
+        return rf_usage(call, "--key takes the last line that the script printed");
+    return 0;
+}
+
+static int witness(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster)
         return -1;
     if (!cluster->witness)
         return rf_fail(err, RF_BAD_PROFILE, "the profile has no cluster.witness.endpoint; add it and apply it first");
     if (options->key)
-        return record(cluster, options->key, err);
-    rf_autofree char *script = rf_witness_script(node.profile, cluster);
+        return record(rf_call_runner(call), cluster, options->key, err);
+    rf_autofree char *script = rf_witness_script(call->node.profile, cluster);
     if (options->script) {
         fputs(script, stdout);
         return 0;
     }
     rf_autofree char *fallback = rf_format("root@%s", cluster->witness->endpoint);
-    rf_autofree char *key = set_up(host ? host : fallback, options, script, err);
-    return key ? record(cluster, key, err) : -1;
-}
-
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    const bool ssh = count || options.identity || options.port;
-    if (count > 1 || ssh + options.script + (options.key != NULL) > 1)
-        return rf_say_usage(self, "give one SSH destination, or --script, or --key");
-    if (count && words[0][0] == '-')
-        return rf_say_usage(self, "\"%s\" is not an SSH destination", words[0]);
-    if (options.key && !rf_mesh_key_valid(options.key))
-        return rf_say_usage(self, "--key takes the last line that the script printed");
-    return witness(count ? words[0] : NULL, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+    rf_autofree char *key = set_up(call->words[0] ?: fallback, options, script, err);
+    return key ? record(rf_call_runner(call), cluster, key, err) : -1;
 }
 
 const struct rf_subcommand rf_cmd_cluster_witness = {
-    .name = "cluster witness",
-    .usage = "[[USER@]HOST] [--identity FILE] [--port PORT] | --script | --key KEY",
+    RF_COMMAND("cluster witness", "[[USER@]HOST] [--identity FILE] [--port PORT] | --script | --key KEY", witness),
     .summary = "on a member: set up a Debian host as the cluster's third vote",
-    .options = known,
     .help = "Logs in as root at cluster.witness.endpoint by default; another user needs passwordless sudo.\n"
             "Run it again after a node has joined, been rebuilt or been removed.\n",
-    .run = run,
+    RF_OPTIONS(RF_TEXT(identity, "identity", "FILE", "log in with this SSH private key", .effects = RF_USES_FILES),
+               RF_TEXT(port, "port", "PORT", "connect to this SSH port"),
+               RF_FLAG(script, "script", "print the setup script instead of running it over SSH"),
+               RF_TEXT(key, "key", "KEY", "register the public key that the script printed")),
+    .words = {0, 1, "give one SSH destination, or --script, or --key"},
+    .check = check,
+    .access = RF_ACCESS_OPEN,
+    .effects = RF_CHANGES_CLUSTER,
 };

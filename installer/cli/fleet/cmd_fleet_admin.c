@@ -298,28 +298,25 @@ static void warn_of_leftovers(const struct removal *self)
     }
 }
 
-static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    RF_CLEANUP(removal_clear) struct removal self = {.details = json_object()};
-    rf_error *error = NULL;
-    const int code = rf_fleet_command_open(&self.command, subcommand, argc, argv, "an admin's name");
-    if (code != RF_OK)
-        return code;
+    RF_CLEANUP(removal_clear) struct removal self = {.command.thorough = true, .details = json_object()};
+    if (rf_fleet_command_open(&self.command, call, err) < 0)
+        return -1;
     self.name = *self.command.arguments;
     self.mark = rf_format("exposed-%s", self.name);
     if (self.command.options.again && !self.command.options.replace_secrets)
-        return rf_say_usage(subcommand, "--again requires --replace-secrets");
+        return rf_usage(call, "--again requires --replace-secrets");
     if (strlen(self.name) > 32 || fnmatch("+([A-Za-z0-9._-])", self.name, FNM_EXTMATCH) != 0)
-        return rf_say_usage(subcommand, "expected an account name from `node.admins`");
-    if (rf_fleet_command_ask(&self.command, &error) < 0 || find_keys(&self, &error) < 0 ||
-        rf_removal_mark_exposure(&self, &error) < 0 || prepare_all(&self, &error) < 0 ||
-        show_unfinished_runs(&self, &error) < 0)
-        return rf_say_error(error);
+        return rf_usage(call, "expected an account name from `node.admins`");
+    if (rf_fleet_command_ask(&self.command, err) < 0 || find_keys(&self, err) < 0 ||
+        rf_removal_mark_exposure(&self, err) < 0 || prepare_all(&self, err) < 0 || show_unfinished_runs(&self, err) < 0)
+        return -1;
     if (!confirm(&self))
         return RF_BAD_MACHINE;
-    if (lock_out(&self, &error) < 0 ||
-        (self.command.options.replace_secrets && rf_removal_replace_secrets(&self, &error) < 0))
-        return rf_say_error(error);
+    if (lock_out(&self, err) < 0 ||
+        (self.command.options.replace_secrets && rf_removal_replace_secrets(&self, err) < 0))
+        return -1;
     if (!self.command.options.replace_secrets)
         fprintf(stderr, "This does not replace the passwords and VPN keys that %s knew; --replace-secrets does.\n",
                 self.name);
@@ -328,22 +325,20 @@ static int run(const struct rf_subcommand *subcommand, int argc, char **argv)
     return rf_fleet_command_end(&self.command, self.details);
 }
 
-static const struct rf_option known[] = {
-    RF_FLEET_FLAG(replace_secrets, "replace-secrets", "also run `admin revoke`, which replaces the VPN's keys"),
-    RF_FLEET_FLAG(again, "again", "replace the secrets even where an earlier run has"),
-    RF_FLEET_LIST(keys, "key", "FINGERPRINT", "also look for this key of the admin; may be repeated"),
-    RF_FLEET_LIST(not_keys, "not-key", "FINGERPRINT",
-                  "ignore a key that the admin was given by mistake; may be repeated"),
-    RF_FLEET_CHANGE_OPTIONS,
-    {0}};
-
 const struct rf_subcommand rf_cmd_fleet_remove_admin = {
-    .name = "fleet remove-admin",
-    .usage = "DIR NAME [--replace-secrets [--again]] [--yes] [OPTION…]",
+    RF_COMMAND("fleet remove-admin", "DIR NAME [--replace-secrets [--again]] [--yes] [OPTION…]", run),
     .summary = "remove an admin from all profiles and nodes, and verify it",
-    .options = known,
     .help = "Rolls out no other change of the profiles, and continues after a failure. Repeating it is safe.\n"
             "Exit status 1: there is no such admin. Exit status 2: not confirmed.\n"
             "Exit status 3: the admin's key may still work on a node, or its secrets could not be replaced.\n",
-    .run = run,
+    RF_OPTIONS_OF(
+        struct rf_fleet_options,
+        RF_FLEET_FLAG(replace_secrets, "replace-secrets", "also run `admin revoke`, which replaces the VPN's keys"),
+        RF_FLEET_FLAG(again, "again", "replace the secrets even where an earlier run has"),
+        RF_FLEET_LIST(keys, "key", "FINGERPRINT", "also look for this key of the admin; may be repeated"),
+        RF_FLEET_LIST(not_keys, "not-key", "FINGERPRINT",
+                      "ignore a key that the admin was given by mistake; may be repeated"),
+        RF_FLEET_CHANGE_OPTIONS),
+    .words = {2, 2, "expected a directory of profiles and an admin's name"},
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_GIVES_ROOT | RF_CHANGES_NODE,
 };

@@ -17,18 +17,16 @@
     "resume. Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n"
 
 /* A backup breaks nothing, and one customer's failure must not cost the others theirs. */
-static int back_up(struct rf_fleet_command *command)
+static int back_up(struct rf_fleet_command *command, rf_error **err)
 {
-    rf_error *error = NULL;
-    if (rf_fleet_command_change_all(command, "backup", &error) < 0)
-        return rf_say_error(error);
+    if (rf_fleet_command_change_all(command, "backup", err) < 0)
+        return -1;
     rf_autojson json_t *details = rf_fleet_backup_review(&command->batch);
     return rf_fleet_command_end(command, details);
 }
 
-static int roll_out(struct rf_fleet_command *command, const char *action, const json_t *details)
+static int roll_out(struct rf_fleet_command *command, const char *action, const json_t *details, rf_error **err)
 {
-    rf_error *error = NULL;
     size_t count = 0;
     for (size_t i = 0; i < command->fleet.count; i++) {
         const struct rf_fleet_task *task = &command->batch.tasks[i];
@@ -41,32 +39,28 @@ static int roll_out(struct rf_fleet_command *command, const char *action, const 
         return RF_BAD_MACHINE;
     fflush(stdout);
     if (strcmp(action, "backup") == 0)
-        return back_up(command);
-    return rf_rollout(&command->batch, action, &error) < 0 ? rf_say_error(error)
-                                                           : rf_fleet_command_end(command, details);
+        return back_up(command, err);
+    return rf_rollout(&command->batch, action, err) < 0 ? -1 : rf_fleet_command_end(command, details);
 }
 
-static int plan_and_apply(const struct rf_subcommand *self, int argc, char **argv)
+static int plan_and_apply(struct rf_call *call, rf_error **err)
 {
-    rf_autofleetcommand struct rf_fleet_command command = {.untouched =
-                                                               self == &rf_cmd_fleet_plan ? "would change" : NULL};
-    rf_error *error = NULL;
+    const bool applies = rf_same(call->command->name, "fleet apply");
+    rf_autofleetcommand struct rf_fleet_command command = {.untouched = applies ? NULL : "would change"};
     bool refused = false;
-    const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
-    if (code != RF_OK || rf_fleet_command_ask(&command, &error) < 0)
-        return code ?: rf_say_error(error);
+    if (rf_fleet_command_open(&command, call, err) < 0 || rf_fleet_command_ask(&command, err) < 0)
+        return -1;
     rf_rollout_profiles(&command.batch, command.options.again);
-    rf_autojson json_t *plans = rf_fleet_plans(&command.batch, command.options.json ? stderr : stdout, &error);
+    rf_autojson json_t *plans = rf_fleet_plans(&command.batch, command.options.json ? stderr : stdout, err);
     if (!plans)
-        return rf_say_error(error);
+        return -1;
     for (size_t i = 0; i < command.fleet.count; i++) {
         const struct rf_fleet_task *task = &command.batch.tasks[i];
         refused |= (task->node->problem && !task->node->unlisted) || (task->payload && task->failure);
     }
-    if (refused && self == &rf_cmd_fleet_apply)
+    if (refused && applies)
         fputs("No node was changed. Correct the failures, or leave those nodes out with --except.\n", stderr);
-    return self == &rf_cmd_fleet_plan || refused ? rf_fleet_command_end(&command, plans)
-                                                 : roll_out(&command, "apply", plans);
+    return !applies || refused ? rf_fleet_command_end(&command, plans) : roll_out(&command, "apply", plans, err);
 }
 
 /* A customized ISO may hold one customer's profile, token or state key. */
@@ -100,76 +94,64 @@ static int check_signer(const struct rf_fleet_batch *batch, rf_error **err)
     return 0;
 }
 
-static int change(const struct rf_subcommand *self, int argc, char **argv)
+static int change(struct rf_call *call, rf_error **err)
 {
     rf_autofleetcommand struct rf_fleet_command command = {0};
-    rf_error *error = NULL;
-    const int code = rf_fleet_command_open(&command, self, argc, argv, self == &rf_cmd_fleet_deploy ? "an ISO" : NULL);
-    if (code != RF_OK)
-        return code;
+    if (rf_fleet_command_open(&command, call, err) < 0)
+        return -1;
     command.batch.iso = *command.arguments;
-    if (command.batch.iso && check_iso(command.batch.iso, &error) < 0)
-        return rf_say_error(error);
-    rf_autofree char *action = rf_format("%s%s", strchr(self->name, ' ') + 1, command.options.reboot ? "-reboot" : "");
-    if (rf_fleet_command_ask(&command, &error) < 0 || (command.batch.iso && check_signer(&command.batch, &error) < 0))
-        return rf_say_error(error);
-    if (self == &rf_cmd_fleet_backup)
+    if (command.batch.iso && check_iso(command.batch.iso, err) < 0)
+        return -1;
+    rf_autofree char *action =
+        rf_format("%s%s", strchr(call->command->name, ' ') + 1, command.options.reboot ? "-reboot" : "");
+    if (rf_fleet_command_ask(&command, err) < 0 || (command.batch.iso && check_signer(&command.batch, err) < 0))
+        return -1;
+    if (rf_same(action, "backup"))
         rf_fleet_backup_select(&command.batch);
-    return roll_out(&command, action, NULL);
+    return roll_out(&command, action, NULL, err);
 }
 
 #define AGAIN RF_FLEET_FLAG(again, "again", "include nodes that have this profile already, to undo manual changes")
-
-static const struct rf_option plan_options[] = {AGAIN, RF_FLEET_OPTIONS, {0}};
-static const struct rf_option apply_options[] = {AGAIN, RF_FLEET_CHANGE_OPTIONS, {0}};
-static const struct rf_option backup_options[] = {RF_FLEET_CHANGE_OPTIONS, {0}};
-static const struct rf_option reboot_options[] = {
-    RF_FLEET_FLAG(reboot, "reboot", "reboot each node that requires it, and wait for its guests"),
-    RF_FLEET_CHANGE_OPTIONS,
-    {0}};
+#define REBOOT RF_FLEET_FLAG(reboot, "reboot", "reboot each node that requires it, and wait for its guests")
 
 const struct rf_subcommand rf_cmd_fleet_plan = {
-    .name = "fleet plan",
-    .usage = "DIR [--only GLOB] [OPTION…]",
+    RF_COMMAND("fleet plan", "DIR [--only GLOB] [OPTION…]", plan_and_apply),
     .summary = "show what applying the profiles would change on each node",
-    .options = plan_options,
-    .run = plan_and_apply,
+    RF_FLEET_COMMAND(AGAIN, RF_FLEET_OPTIONS),
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_READS_NODE,
 };
 
 const struct rf_subcommand rf_cmd_fleet_apply = {
-    .name = "fleet apply",
-    .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
+    RF_COMMAND("fleet apply", "DIR [--only GLOB] [--yes] [OPTION…]", plan_and_apply),
     .summary = "apply the profiles to the nodes that differ from them",
-    .options = apply_options,
     .help =
         "Shows all plans first. If a profile is invalid or a node refuses its plan, no node is changed.\n" ROLLOUT_HELP,
-    .run = plan_and_apply,
+    RF_FLEET_COMMAND(AGAIN, RF_FLEET_CHANGE_OPTIONS),
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_GIVES_ROOT | RF_CHANGES_NODE,
 };
 
 const struct rf_subcommand rf_cmd_fleet_update = {
-    .name = "fleet update",
-    .usage = "DIR [--reboot] [--only GLOB] [--yes] [OPTION…]",
+    RF_COMMAND("fleet update", "DIR [--reboot] [--only GLOB] [--yes] [OPTION…]", change),
     .summary = "install the nodes' updates",
-    .options = reboot_options,
     .help = ROLLOUT_HELP,
-    .run = change,
+    RF_FLEET_COMMAND(REBOOT, RF_FLEET_CHANGE_OPTIONS),
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_CHANGES_NODE,
 };
 
 const struct rf_subcommand rf_cmd_fleet_backup = {
-    .name = "fleet backup",
-    .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
+    RF_COMMAND("fleet backup", "DIR [--only GLOB] [--yes] [OPTION…]", change),
     .summary = "back up the nodes' guests now",
-    .options = backup_options,
     .help = "Skips nodes without a `backup` section or with `backup.read_only`, and continues after a failure.\n"
             "Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n",
-    .run = change,
+    RF_FLEET_COMMAND(RF_FLEET_CHANGE_OPTIONS),
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_CHANGES_BACKUPS,
 };
 
 const struct rf_subcommand rf_cmd_fleet_deploy = {
-    .name = "fleet deploy",
-    .usage = "DIR ISO [--reboot] [--only GLOB] [--yes] [OPTION…]",
+    RF_COMMAND("fleet deploy", "DIR ISO [--reboot] [--only GLOB] [--yes] [OPTION…]", change),
     .summary = "upload an ISO to the nodes and deploy it as a new boot environment",
-    .options = reboot_options,
     .help = ROLLOUT_HELP,
-    .run = change,
+    RF_OPTIONS_OF(struct rf_fleet_options, REBOOT, RF_FLEET_CHANGE_OPTIONS),
+    .words = {2, 2, "expected a directory of profiles and an ISO"},
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_GIVES_ROOT | RF_CHANGES_NODE,
 };

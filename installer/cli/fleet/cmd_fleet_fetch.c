@@ -50,12 +50,11 @@ static json_t *show_audit(const struct rf_fleet_command *command, struct rf_flee
 }
 
 static int fetch(struct rf_fleet_command *command, const char *action,
-                 json_t *(*use)(const struct rf_fleet_command *, struct rf_fleet_task *))
+                 json_t *(*use)(const struct rf_fleet_command *, struct rf_fleet_task *), rf_error **err)
 {
     rf_autojson json_t *details = json_object();
-    rf_error *error = NULL;
-    if (rf_fleet_batch_run(&command->batch, action, &error) < 0)
-        return rf_say_error(error);
+    if (rf_fleet_batch_run(&command->batch, action, err) < 0)
+        return -1;
     for (size_t i = 0; i < command->fleet.count; i++) {
         struct rf_fleet_task *task = &command->batch.tasks[i];
         if (task->failure && use == store_profile)
@@ -68,57 +67,48 @@ static int fetch(struct rf_fleet_command *command, const char *action,
     return rf_fleet_command_end(command, details);
 }
 
-static int pull(const struct rf_subcommand *self, int argc, char **argv)
+static int pull(struct rf_call *call, rf_error **err)
 {
     rf_autofleetcommand struct rf_fleet_command command = {0};
-    rf_error *error = NULL;
-    const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
-    if (code != RF_OK || rf_fleet_command_ask(&command, &error) < 0)
-        return code ?: rf_say_error(error);
-    return fetch(&command, "pull", store_profile);
+    if (rf_fleet_command_open(&command, call, err) < 0 || rf_fleet_command_ask(&command, err) < 0)
+        return -1;
+    return fetch(&command, "pull", store_profile, err);
 }
 
-static int audit(const struct rf_subcommand *self, int argc, char **argv)
+static int audit(struct rf_call *call, rf_error **err)
 {
     rf_autofleetcommand struct rf_fleet_command command = {0};
-    rf_error *error = NULL;
-    int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
+    if (rf_fleet_command_open(&command, call, err) < 0)
+        return -1;
     const unsigned limit = rf_fleet_number(command.options.limit, DEFAULT_LIMIT);
-    if (code != RF_OK || !limit)
-        return code ?: rf_say_usage(self, "--limit needs a positive number");
+    if (!limit)
+        return rf_usage(call, "--limit needs a positive number");
     if (command.options.acknowledge && !command.options.only.count)
-        return rf_say_usage(self, "--acknowledge needs --only with the nodes whose logs you have examined");
-    if (rf_fleet_command_ask(&command, &error) < 0)
-        return rf_say_error(error);
+        return rf_usage(call, "--acknowledge needs --only with the nodes whose logs you have examined");
+    if (rf_fleet_command_ask(&command, err) < 0)
+        return -1;
     rf_autofree struct rf_audit_check *checks = rf_alloc(command.fleet.count * sizeof(*checks));
     for (size_t i = 0; i < command.fleet.count; i++)
         rf_audit_check_open(&checks[i], &command.fleet, &command.batch.tasks[i], limit);
-    code = fetch(&command, "audit", show_audit);
+    const int code = fetch(&command, "audit", show_audit, err);
     for (size_t i = 0; i < command.fleet.count; i++)
         rf_audit_check_clear(&checks[i]);
     return code;
 }
 
-static const struct rf_option pull_options[] = {RF_FLEET_OPTIONS, {0}};
-static const struct rf_option audit_options[] = {
-    RF_FLEET_TEXT(limit, "limit", "N", "print each node's last N entries (default: 20)"),
-    RF_FLEET_FLAG(acknowledge, "acknowledge", "accept the logs as they are now, with their gaps"),
-    RF_FLEET_OPTIONS,
-    {0}};
-
 const struct rf_subcommand rf_cmd_fleet_pull = {
-    .name = "fleet pull",
-    .usage = "DIR [--only GLOB] [OPTION…]",
+    RF_COMMAND("fleet pull", "DIR [--only GLOB] [OPTION…]", pull),
     .summary = "fetch the nodes' stored profiles as DIR/NODE.pulled for review",
-    .options = pull_options,
-    .run = pull,
+    RF_FLEET_COMMAND(RF_FLEET_OPTIONS),
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_REVEALS_SECRETS,
 };
 
 const struct rf_subcommand rf_cmd_fleet_audit = {
-    .name = "fleet audit",
-    .usage = "DIR [--limit N] [--only GLOB] [OPTION…]",
+    RF_COMMAND("fleet audit", "DIR [--limit N] [--only GLOB] [OPTION…]", audit),
     .summary = "show and verify the nodes' audit logs",
-    .options = audit_options,
     .help = "Exit status 3: a log has a new gap, was rewritten since the last run, or could not be read.\n",
-    .run = audit,
+    RF_FLEET_COMMAND(RF_FLEET_TEXT(limit, "limit", "N", "print each node's last N entries (default: 20)"),
+                     RF_FLEET_FLAG(acknowledge, "acknowledge", "accept the logs as they are now, with their gaps"),
+                     RF_FLEET_OPTIONS),
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_READS_NODE,
 };

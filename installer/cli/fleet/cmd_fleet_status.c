@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest fleet status. */
-#include "base/core/memory.h"
 #include "installer/cli/fleet/fleet_command.h"
 #include "installer/fleet/exposure.h"
 #include "installer/fleet/month.h"
@@ -9,15 +8,6 @@
 
 #include <fnmatch.h>
 #include <string.h>
-
-static const struct rf_option known[] = {
-    RF_FLEET_OPTIONS,
-    RF_FLEET_FLAG(html, "html", "print one self-contained page; with --only, a report with details"),
-    RF_FLEET_TEXT(month, "month", "YYYY-MM", "add that month's backups, tests and incidents to --html or --json"),
-    RF_FLEET_TEXT(language, "language", "en|de", "write the page in English (default) or German"),
-    RF_FLEET_TEXT(customer, "customer", "NAME", "name this customer in the report"),
-    RF_FLEET_LIST(keys, "key", "FINGERPRINT", "list only the nodes where this SSH key may work; may be repeated"),
-    {0}};
 
 static const char *option_mistake(const struct rf_fleet_options *options)
 {
@@ -106,20 +96,20 @@ static void print_exposure(const json_t *rows, size_t asked)
     }
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
     rf_autofleetcommand struct rf_fleet_command command = {0};
     const struct rf_fleet_options *options = &command.options;
-    rf_error *error = NULL;
-    const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
-    if (code != RF_OK || option_mistake(options))
-        return code ?: rf_say_usage(self, "%s", option_mistake(options));
-    if (options->month && rf_fleet_connections_open(&command.fleet.connections, &error) < 0)
-        return rf_say_error(error);
+    if (rf_fleet_command_open(&command, call, err) < 0)
+        return -1;
+    if (option_mistake(options))
+        return rf_usage(call, "%s", option_mistake(options));
+    if (options->month && rf_fleet_connections_open(&command.fleet.connections, err) < 0)
+        return -1;
     rf_fleet_ask_all(&command.fleet);
-    const int incomplete = options->month ? add_month(&command, &error) : 0;
+    const int incomplete = options->month ? add_month(&command, err) : 0;
     if (incomplete < 0)
-        return rf_say_error(error);
+        return -1;
     rf_autojson json_t *rows = rf_fleet_rows(&command.fleet);
     if (options->keys.count)
         keep_exposed(&command.fleet, &options->keys, rows);
@@ -128,12 +118,12 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
                                        options->only.count || options->month || options->customer, options->month,
                                        options->customer, check};
     rf_autofree char *text =
-        options->html ? rf_fleet_html(rows, &page) : (options->json ? rf_json_text : rf_fleet_text)(rows);
-    if (options->html || options->json || json_array_size(rows))
+        options->html ? rf_fleet_html(rows, &page) : (call->json ? rf_json_text : rf_fleet_text)(rows);
+    if (options->html || call->json || json_array_size(rows))
         fputs(text, stdout);
     for (size_t i = 0; options->customer && i < json_array_size(rows); i++)
         fprintf(stderr, "The report includes %s.\n", rf_json_string(json_array_get(rows, i), "node"));
-    if (options->keys.count && !options->html && !options->json)
+    if (options->keys.count && !options->html && !call->json)
         print_exposure(rows, command.fleet.count);
     const json_t *worst = json_array_get(rows, 0);
     if (options->keys.count && worst)
@@ -142,11 +132,16 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 }
 
 const struct rf_subcommand rf_cmd_fleet_status = {
-    .name = "fleet status",
-    .usage = "DIR [--only GLOB] [--key FINGERPRINT] [--json | --html] [OPTION…]",
+    RF_COMMAND("fleet status", "DIR [--only GLOB] [--key FINGERPRINT] [--json | --html] [OPTION…]", run),
     .summary = "show the health, backups, updates and drift of all nodes, worst first",
-    .options = known,
     .help = "DIR holds the nodes' profiles and known_hosts. A question mark stands for what a node does not report.\n"
             "Exit status 3: a listed node is unhealthy or gave no credible answer, or --key lists any node.\n",
-    .run = run,
+    RF_FLEET_COMMAND(
+        RF_FLEET_OPTIONS,
+        RF_FLEET_FLAG(html, "html", "print one self-contained page; with --only, a report with details"),
+        RF_FLEET_TEXT(month, "month", "YYYY-MM", "add that month's backups, tests and incidents to --html or --json"),
+        RF_FLEET_TEXT(language, "language", "en|de", "write the page in English (default) or German"),
+        RF_FLEET_TEXT(customer, "customer", "NAME", "name this customer in the report"),
+        RF_FLEET_LIST(keys, "key", "FINGERPRINT", "list only the nodes where this SSH key may work; may be repeated")),
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_READS_NODE,
 };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest fleet trust, ssh. */
-#include "base/core/memory.h"
 #include "installer/cli/fleet/fleet_command.h"
 #include "installer/fleet/call.h"
 #include "installer/fleet/trust.h"
@@ -8,11 +7,6 @@
 
 #include <errno.h>
 #include <string.h>
-
-static const struct rf_option known[] = {RF_FLEET_TEXT(fingerprint, "fingerprint", "FINGERPRINT",
-                                                       "record the key without asking if it has this fingerprint"),
-                                         RF_FLEET_SSH_OPTIONS,
-                                         {0}};
 
 /* Returns the exit status, or -1. */
 static int trust(const struct rf_fleet_command *command, const struct rf_fleet_node *node, rf_error **err)
@@ -32,9 +26,9 @@ static int trust(const struct rf_fleet_command *command, const struct rf_fleet_n
     return rf_fleet_trust(command->fleet.directory, node->id, key, err);
 }
 
-static int unknown_node(const struct rf_subcommand *self, const struct rf_fleet *fleet, const char *id)
+static int unknown_node(struct rf_call *call, const struct rf_fleet *fleet, const char *id)
 {
-    return rf_say_usage(self, "no valid profile in %s has the node %s", fleet->directory, id);
+    return rf_usage(call, "no valid profile in %s has the node %s", fleet->directory, id);
 }
 
 static bool is_wanted(const struct rf_fleet_command *command, const struct rf_fleet_node *node)
@@ -45,22 +39,22 @@ static bool is_wanted(const struct rf_fleet_command *command, const struct rf_fl
     return !*command->arguments && !node->unlisted && !rf_fleet_is_trusted(command->fleet.directory, node->id);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    rf_autofleetcommand struct rf_fleet_command command = {.variadic = true};
-    int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
-    if (code != RF_OK)
-        return code;
+    rf_autofleetcommand struct rf_fleet_command command = {0};
+    if (rf_fleet_command_open(&command, call, err) < 0)
+        return -1;
     if (command.options.fingerprint && (!command.arguments[0] || command.arguments[1]))
-        return rf_say_usage(self, "--fingerprint is for one node");
+        return rf_usage(call, "--fingerprint is for one node");
     for (char **id = command.arguments; *id; id++)
         if (!rf_fleet_find(&command.fleet, *id))
-            return unknown_node(self, &command.fleet, *id);
+            return unknown_node(call, &command.fleet, *id);
+    int code = RF_OK;
     for (size_t i = 0; i < command.fleet.count; i++) {
-        rf_error *error = NULL;
+        rf_error *failure = NULL;
         const int own =
-            is_wanted(&command, &command.fleet.nodes[i]) ? trust(&command, &command.fleet.nodes[i], &error) : RF_OK;
-        code = own < 0 ? rf_say_error(error) : own ?: code;
+            is_wanted(&command, &command.fleet.nodes[i]) ? trust(&command, &command.fleet.nodes[i], &failure) : RF_OK;
+        code = own < 0 ? rf_say_error(failure) : own ?: code;
     }
     if (code == RF_OK && !*command.arguments)
         puts("Every node has a host key in known_hosts.");
@@ -68,7 +62,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 }
 
 /* Returns only on a failure. */
-static void execute_ssh(const struct rf_fleet *fleet, const struct rf_fleet_node *node, char **remote, rf_error **err)
+static int execute_ssh(const struct rf_fleet *fleet, const struct rf_fleet_node *node, char **remote, rf_error **err)
 {
     rf_autossh struct rf_ssh ssh = {0};
     rf_autoargv struct rf_argv argv = {0};
@@ -81,40 +75,39 @@ static void execute_ssh(const struct rf_fleet *fleet, const struct rf_fleet_node
     rf_argv_list(&argv, (const char *const *)remote);
     rf_argv_add(&argv, NULL);
     execvp("ssh", (char *const *)argv.words);
-    rf_fail_errno(err, RF_FAILED, errno, "cannot start ssh (install openssh-client)");
+    return rf_fail_errno(err, RF_FAILED, errno, "cannot start ssh (install openssh-client)");
 }
 
-static int log_in(const struct rf_subcommand *self, int argc, char **argv)
+static int log_in(struct rf_call *call, rf_error **err)
 {
-    rf_autofleetcommand struct rf_fleet_command command = {.variadic = true};
-    rf_error *error = NULL;
-    const int code = rf_fleet_command_open(&command, self, argc, argv, "a node's id");
-    const struct rf_fleet_node *node = code == RF_OK ? rf_fleet_find(&command.fleet, *command.arguments) : NULL;
+    rf_autofleetcommand struct rf_fleet_command command = {0};
+    if (rf_fleet_command_open(&command, call, err) < 0)
+        return -1;
+    const struct rf_fleet_node *node = rf_fleet_find(&command.fleet, *command.arguments);
     if (!node)
-        return code ?: unknown_node(self, &command.fleet, *command.arguments);
+        return unknown_node(call, &command.fleet, *command.arguments);
     if (node->problem)
-        rf_fail(&error, RF_BAD_PROFILE, "%s", node->problem);
-    else
-        execute_ssh(&command.fleet, node, command.arguments + 1, &error);
-    return rf_say_error(error);
+        return rf_fail(err, RF_BAD_PROFILE, "%s", node->problem);
+    return execute_ssh(&command.fleet, node, command.arguments + 1, err);
 }
-
-static const struct rf_option ssh_options[] = {RF_FLEET_LOGIN_OPTIONS, {0}};
 
 const struct rf_subcommand rf_cmd_fleet_ssh = {
-    .name = "fleet ssh",
-    .usage = "DIR NODE [OPTION…] [-- COMMAND…]",
+    RF_COMMAND("fleet ssh", "DIR NODE [OPTION…] [-- COMMAND…]", log_in),
     .summary = "log in to a node, with the host key from DIR/known_hosts",
-    .options = ssh_options,
     .help = "The exit status is that of ssh.\n",
-    .run = log_in,
+    RF_OPTIONS_OF(struct rf_fleet_options, RF_FLEET_LOGIN_OPTIONS),
+    .words = {2, RF_MANY, "expected a directory of profiles and a node's id"},
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_GIVES_ROOT,
 };
 
 const struct rf_subcommand rf_cmd_fleet_trust = {
-    .name = "fleet trust",
-    .usage = "DIR [NODE…] [--fingerprint FINGERPRINT] [OPTION…]",
+    RF_COMMAND("fleet trust", "DIR [NODE…] [--fingerprint FINGERPRINT] [OPTION…]", run),
     .summary = "record the nodes' SSH host keys in DIR/known_hosts",
-    .options = known,
     .help = "Without NODE, it asks about each node that has no key there.\nExit status 2: a key was not confirmed.\n",
-    .run = run,
+    RF_OPTIONS_OF(struct rf_fleet_options,
+                  RF_FLEET_TEXT(fingerprint, "fingerprint", "FINGERPRINT",
+                                "record the key without asking if it has this fingerprint"),
+                  RF_FLEET_SSH_OPTIONS),
+    .words = {1, RF_MANY, "expected a directory of profiles"},
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES,
 };

@@ -3,7 +3,6 @@
 
 #include "base/core/error_prefix.h"
 #include "base/core/memory.h"
-#include "installer/cli/json_output.h"
 #include "installer/fleet/rollout.h"
 #include "installer/fleet/status.h"
 
@@ -48,31 +47,24 @@ static const char *read_values(struct rf_fleet_command *command)
     return fleet->parallel && fleet->parallel <= PARALLEL_MAX ? NULL : "--parallel needs a number from 1 to 128";
 }
 
-int rf_fleet_command_open(struct rf_fleet_command *command, const struct rf_subcommand *self, int argc, char **argv,
-                          const char *argument)
+int rf_fleet_command_open(struct rf_fleet_command *command, struct rf_call *call, rf_error **err)
 {
-    const struct rf_fleet_options *options = &command->options;
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &command->options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count < 1 + !!argument || (count > 1 + !!argument && !command->variadic))
-        return rf_say_usage(self, "expected a directory of profiles%s%s", argument ? " and " : "", argument ?: "");
+    const struct rf_fleet_options *options = call->options;
+    char **words = call->words;
+    command->options = *options;
     for (size_t length = strlen(words[0]); length > 1 && words[0][length - 1] == '/';)
         words[0][--length] = '\0';
     command->arguments = words + 1;
     command->fleet = (struct rf_fleet){words[0], options->user, options->ssh_config, .identity = options->identity};
-    command->fleet.thorough = options->keys.count || self == &rf_cmd_fleet_remove_admin;
+    command->fleet.thorough = options->keys.count || command->thorough;
     command->batch.fleet = &command->fleet;
     const char *mistake = read_values(command);
     if (mistake)
-        return rf_say_usage(self, "%s", mistake);
+        return rf_usage(call, "%s", mistake);
     signal(SIGPIPE, SIG_IGN);
-    if (rf_fleet_load(&command->fleet, &error) < 0 ||
-        rf_fleet_select(&command->fleet, &options->only, &options->except, &error) < 0)
-        return rf_say_error(error);
-    return RF_OK;
+    if (rf_fleet_load(&command->fleet, err) < 0)
+        return -1;
+    return rf_fleet_select(&command->fleet, &options->only, &options->except, err);
 }
 
 int rf_fleet_command_ask(struct rf_fleet_command *command, rf_error **err)
@@ -153,8 +145,4 @@ void rf_fleet_command_close(struct rf_fleet_command *command)
 {
     rf_fleet_batch_close(&command->batch);
     rf_fleet_clear(&command->fleet);
-    rf_argv_clear(&command->options.only);
-    rf_argv_clear(&command->options.except);
-    rf_argv_clear(&command->options.keys);
-    rf_argv_clear(&command->options.not_keys);
 }

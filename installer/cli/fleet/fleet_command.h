@@ -2,7 +2,7 @@
 /* What the commands of the group `fleet` share. */
 #pragma once
 
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/fleet/task.h"
 
 struct rf_fleet_options {
@@ -38,16 +38,18 @@ struct rf_fleet_options {
 struct rf_fleet_command {
     struct rf_fleet_options options;
     char **arguments;      /* after the directory, up to NULL */
-    bool variadic;         /* set it before opening: any number of them may follow */
+    bool thorough;         /* set it before opening: as in struct rf_fleet */
     const char *untouched; /* what the text calls that result, or NULL */
     struct rf_fleet fleet;
     struct rf_fleet_batch batch;
 };
 
-/* Reads the options and the directory. `argument` names a required second word, or is NULL. Returns the exit status of
- * a failure, which it has printed, or RF_OK. */
-int rf_fleet_command_open(struct rf_fleet_command *command, const struct rf_subcommand *self, int argc, char **argv,
-                          const char *argument);
+/* For a row that takes only the directory, with its options. */
+#define RF_FLEET_COMMAND(...)                                                                                          \
+    RF_OPTIONS_OF(struct rf_fleet_options, __VA_ARGS__), .words = {1, 1, "expected a directory of profiles"}
+
+/* Checks the call's options, and reads the directory that its first word names. */
+int rf_fleet_command_open(struct rf_fleet_command *command, struct rf_call *call, rf_error **err);
 
 /* Asks all nodes for their status and opens the batch. Later calls share these connections. */
 int rf_fleet_command_ask(struct rf_fleet_command *command, rf_error **err);

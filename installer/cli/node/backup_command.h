@@ -2,30 +2,21 @@
 /* What the commands of the group `backup` share. */
 #pragma once
 
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
-#include "installer/run/session.h"
+#include "installer/cli/frame.h"
 #include "postinstall/backup/job.h"
 
-/* Starts as zeroes. */
 struct rf_backup_command {
-    struct rf_on_node node;
-    struct rf_session session;
-    struct rf_step_env env;
+    struct rf_call *call;
     struct rf_backup backup;
     rf_error *failures; /* of the jobs so far */
 };
 
-/* Reads the node. Notes go to standard error until rf_backup_command_report is called. */
-int rf_backup_command_open(struct rf_backup_command *command, rf_error **err);
+/* For a call with RF_ACCESS_PARTLY, because a guest with a broken recipe must not stop the backups of the others. Notes
+ * go to standard error until rf_backup_command_report is called. */
+struct rf_backup_command rf_backup_command(struct rf_call *call);
 
-/* From now on, events go to the terminal (or with `json` to standard output), the event log and report.url. Call it
- * before taking a lock. */
-void rf_backup_command_report(struct rf_backup_command *command, bool json);
-
-/* The guest of the profile with this name; NULL and *err if there is none. */
-const struct rf_node_guest *rf_backup_command_guest(const struct rf_backup_command *command, const char *name,
-                                                    rf_error **err);
+/* From now on, events go to the call's audience, the event log and report.url. Call it before taking a lock. */
+void rf_backup_command_report(struct rf_backup_command *command);
 
 /* Runs a job, and remembers a failure for rf_backup_command_end. Returns whether it succeeded. */
 bool rf_backup_command_job(struct rf_backup_command *command, struct rf_job job, rf_job_work *work, const void *data);

@@ -3,9 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/run/actor.h"
 #include "installer/run/audit.h"
 #include "installer/run/audit_delivery.h"
@@ -20,26 +18,16 @@ enum { GAPS_PER_ENTRY = 100, FOLD_SECONDS = 3600 };
 
 struct options {
     const char *limit;
-    bool json, raw, acknowledge;
+    long count; /* the limit, parsed */
+    bool raw, acknowledge;
 };
 
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, limit, "limit", "N", "print the last N entries (default: 50)"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the entries as a JSON array"),
-    RF_OPTION_FLAG(struct options, raw, "raw", "print the whole log as it is hashed"),
-    RF_OPTION_FLAG(struct options, acknowledge, "acknowledge",
-                   "clear the alert about the present gaps; this is logged too"),
-    {0}};
-
-static void print_entries(const struct rf_audit_chain *chain, bool json)
+static void print_entries(const json_t *entries)
 {
-    rf_autojson json_t *entries = rf_audit_chain_entries(chain);
-    for (size_t i = 0; !json && i < json_array_size(entries); i++) {
+    for (size_t i = 0; i < json_array_size(entries); i++) {
         rf_autofree char *text = rf_audit_entry_text(json_array_get(entries, i));
         puts(text);
     }
-    if (json)
-        rf_print_json(RF_STEAL(entries));
 }
 
 static void record_acknowledgement(json_t *gaps)
@@ -77,35 +65,32 @@ static void acknowledge(void)
     rf_audit_unwritten_acknowledge();
 }
 
-static int show(const struct rf_subcommand *self, int argc, char **argv)
+static int check(struct rf_call *call)
 {
-    struct options options = {.limit = "50"};
-    rf_error *error = NULL;
+    struct options *options = call->options;
     char *end;
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    const long limit = strtol(options.limit, &end, 10);
-    if (*end || limit < 1)
-        return rf_say_usage(self, "--limit needs a positive number");
-    if (rf_node_check(&error) < 0)
-        return rf_say_error(error);
-    if (options.acknowledge)
+    options->count = strtol(options->limit, &end, 10);
+    return *end || options->count < 1 ? rf_usage(call, "--limit needs a positive number") : 0;
+}
+
+static int show(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    if (options->acknowledge)
         acknowledge();
-    rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, &error);
+    rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, err);
     if (!lines)
-        return rf_say_error(error);
-    if (options.raw)
+        return -1;
+    if (options->raw)
         return fputs(lines, stdout) < 0 ? RF_FAILED : RF_OK;
-    rf_autochain struct rf_audit_chain chain = {.limit = (size_t)limit};
+    rf_autochain struct rf_audit_chain chain = {.limit = (size_t)options->count};
     rf_audit_chain_read(&chain, lines);
-    print_entries(&chain, options.json);
+    rf_call_print(call, rf_audit_chain_entries(&chain), print_entries);
     rf_autofree char *gap = rf_audit_chain_gaps(&chain, chain.acknowledged);
     rf_autofree char *unwritten = rf_audit_unwritten();
     if (unwritten)
-        rf_fail(&error, RF_FAILED, "%s", unwritten);
-    else if (gap)
-        rf_fail(&error, RF_FAILED, "entries before number %s are missing or altered", gap);
-    return error ? rf_say_error(error) : RF_OK;
+        return rf_fail(err, RF_FAILED, "%s", unwritten);
+    return gap ? rf_fail(err, RF_FAILED, "entries before number %s are missing or altered", gap) : 0;
 }
 
 /* sshd gives PAM a line for each method that succeeded: "publickey TYPE BASE64". */
@@ -116,10 +101,10 @@ static char *login_key(void)
     return line ? rf_ssh_key_fingerprint(strchr(line, ' ') + 1) : NULL;
 }
 
-static int login(const struct rf_subcommand *self, int argc, char **argv)
+static int login(struct rf_call *call, rf_error **err)
 {
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
+    (void)call;
+    (void)err;
     rf_autofree char *unit = rf_actor_unit(), *key = login_key();
     rf_autofree char *message = rf_format("logged in (%s)", getenv("PAM_SERVICE") ?: "unknown");
     const char *host = getenv("PAM_RHOST");
@@ -139,35 +124,31 @@ static int login(const struct rf_subcommand *self, int argc, char **argv)
     return RF_OK;
 }
 
-static int send_log(const struct rf_subcommand *self, int argc, char **argv)
-{
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    return rf_node_check(&error) < 0 || rf_audit_send(&error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_audit = {
-    .name = "audit",
-    .usage = "[--limit N] [--json | --raw] [--acknowledge]",
+    RF_COMMAND("audit", "[--limit N] [--json | --raw] [--acknowledge]", show),
     .summary = "list who logged in and who changed or exported what",
-    .options = known,
     .help = "Exit status 3: entries are missing or altered.\n",
-    .run = show,
+    RF_OPTIONS(RF_TEXT(limit, "limit", "N", "print the last N entries (default: 50)"),
+               RF_OPTION_JSON("print the entries as a JSON array"),
+               RF_FLAG(raw, "raw", "print the whole log as it is hashed"),
+               RF_FLAG(acknowledge, "acknowledge", "clear the alert about the present gaps; this is logged too",
+                       .effects = RF_CHANGES_NODE)),
+    RF_DEFAULTS(.limit = "50"),
+    .check = check,
+    .access = RF_ACCESS_NODE,
+    .effects = RF_READS_NODE,
+    .unaudited = true, /* --acknowledge writes its own entries */
 };
 
 const struct rf_subcommand rf_cmd_audit_login = {
-    .name = "audit-login",
-    .usage = "",
+    RF_HIDDEN_COMMAND("audit-login", "", login),
     .summary = "record a login (run by PAM)",
-    .hidden = true,
-    .run = login,
+    .effects = RF_CHANGES_NODE,
 };
 
 const struct rf_subcommand rf_cmd_audit_send = {
-    .name = "audit-send",
-    .usage = "",
+    RF_SERVICE("audit-send", rf_audit_send),
     .summary = "send new entries of the audit log to report.url (run by a service)",
-    .hidden = true,
-    .run = send_log,
+    .access = RF_ACCESS_NODE,
+    .effects = RF_READS_NODE | RF_SENDS_MESSAGES,
 };

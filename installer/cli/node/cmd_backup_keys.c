@@ -111,12 +111,10 @@ static int check_copy(struct rf_backup *backup, rf_error **err)
     return copy ? rf_offsite_check_distinct(backup, copy, err) : -1;
 }
 
-static int log_in(rf_error **err)
+static int log_in(struct rf_call *call, rf_error **err)
 {
-    rf_autobackupcommand struct rf_backup_command command = {0};
-    if (rf_backup_command_open(&command, err) < 0)
-        return -1;
-    const rf_node_model *model = command.node.model;
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
+    const rf_node_model *model = call->node.model;
     if (rf_backup_configured(model, err) < 0 || rf_backup_keys_need_leader(model, err) < 0 ||
         rf_survey_check_storage(model, err) < 0)
         return -1;
@@ -124,12 +122,12 @@ static int log_in(rf_error **err)
     rf_autojson json_t *given = input ? rf_backup_credentials_parse(input, RF_QUOTES_REMOVE, err) : NULL;
     if (!given || drop_repository(model->profile, given, err) < 0 || bind_to_copy(model->profile, given, err) < 0 ||
         (json_object_size(given) && rf_backup_keys_separate(model, err) < 0) ||
-        rf_backup_keys_ensure(command.env.runner, model, err) < 0 || rf_backup_use_next_ssh_key(model, err) < 0)
+        rf_backup_keys_ensure(rf_call_runner(call), model, err) < 0 || rf_backup_use_next_ssh_key(model, err) < 0)
         return -1;
     rf_autofree char *public = rf_backup_keys_path(model, "ssh_key.pub"), *ssh_key = rf_read_line(public);
     if (ssh_key)
         fprintf(stderr, "The SFTP account must accept this key:\n%s\n", ssh_key);
-    if (json_object_size(given) && store_input(command.env.runner, model, given, input, err) < 0)
+    if (json_object_size(given) && store_input(rf_call_runner(call), model, given, input, err) < 0)
         return -1;
     rf_autofree char *keys = rf_backup_keys_path(model, "");
     if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 || try_copy(model, keys, err) < 0 ||
@@ -143,80 +141,45 @@ static int log_in(rf_error **err)
     return 0;
 }
 
-static int login(const struct rf_subcommand *self, int argc, char **argv)
+static int print_key(struct rf_call *call, rf_error **err)
 {
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    return log_in(&error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
-static int print_key(rf_error **err)
-{
-    rf_autobackupcommand struct rf_backup_command command = {0};
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
     rf_autosecret char *password = NULL;
     rf_autofree char *armored = NULL;
-    if (rf_backup_command_open(&command, err) < 0)
-        return -1;
-    const rf_node_model *model = command.node.model;
+    const rf_node_model *model = call->node.model;
     rf_autofree char *recipients = rf_profile_recipients(model->profile, NULL);
     rf_autofree char *path = rf_backup_keys_path(model, "password");
-    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_ensure(command.env.runner, model, err) < 0 ||
+    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_ensure(rf_call_runner(call), model, err) < 0 ||
         rf_read_file(path, INPUT_MAX, &password, NULL, err) < 0 ||
-        rf_handover_encrypt(command.env.runner, model, recipients, password, &armored, err) < 0)
+        rf_handover_encrypt(rf_call_runner(call), model, recipients, password, &armored, err) < 0)
         return -1;
     if (fputs(armored, stdout) < 0 || fflush(stdout) != 0)
         return rf_fail(err, RF_FAILED, "cannot write the key to standard output");
     return rf_backup_key_mark_exported(model, err);
 }
 
-static int key(const struct rf_subcommand *self, int argc, char **argv)
-{
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    return print_key(&error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
-struct restic_options {
+struct options {
     bool copy;
 };
 
-static int run_restic(bool on_copy, const char *const *words, rf_error **err)
+static int run_restic(struct rf_call *call, rf_error **err)
 {
-    rf_autobackupcommand struct rf_backup_command command = {0};
-    if (rf_backup_command_open(&command, err) < 0 || rf_backup_prepare(&command.backup, err) < 0)
+    const struct options *options = call->options;
+    const char *const *words = (const char *const *)call->words;
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
+    if (rf_backup_prepare(&command.backup, err) < 0)
         return -1;
-    if (!on_copy)
+    if (!options->copy)
         return rf_restic_exec(command.backup.restic, words, err);
-    if (!command.node.model->profile->backup.copy.repository)
+    if (!call->node.model->profile->backup.copy.repository)
         return rf_fail(err, RF_BAD_PROFILE,
                        "the node's profile has no `backup.copy`; see " RF_DOCS "/how-to/backup.md");
     rf_autorestic rf_restic *copy = rf_offsite_open(&command.backup, err);
     return copy ? rf_restic_exec(copy, words, err) : -1;
 }
 
-static int restic(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct restic_options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (!count)
-        return rf_say_usage(self, "expected a restic command");
-    run_restic(options.copy, (const char *const *)words, &error);
-    return rf_say_error(error);
-}
-
-static const struct rf_option restic_options[] = {
-    RF_OPTION_FLAG(struct restic_options, copy, "copy", "use the second repository, `backup.copy`"),
-    {0}};
-
 const struct rf_subcommand rf_cmd_backup_login = {
-    .name = "backup login",
-    .usage = "",
+    RF_COMMAND("backup login", "", log_in),
     .summary = "store the backup server's credentials and create the repository",
     .help = "Reads NAME=VALUE lines from standard input, and stores them if they work. An empty value removes one.\n"
             "Lines may start with `export`, and values may be quoted. Variables are not expanded.\n"
@@ -226,22 +189,25 @@ const struct rf_subcommand rf_cmd_backup_login = {
             "  SFTP                 none; the command prints the node's public key\n"
             "  Private CA           RESTIC_CACERT, the path of a PEM file that is copied\n"
             "  Existing repository  RESTIC_PASSWORD; otherwise the node generates a password\n",
-    .run = login,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_USES_FILES | RF_CHANGES_BACKUPS,
+    .takes_secret = true,
 };
 
 const struct rf_subcommand rf_cmd_backup_key = {
-    .name = "backup key",
-    .usage = "",
+    RF_COMMAND("backup key", "", print_key),
     .summary = "print the repository's password, encrypted to the admins' SSH keys",
     .help = "    ssh NODE sudo richtfest backup key | age -d -i ~/.ssh/id_ed25519\n",
-    .run = key,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_REVEALS_SECRETS | RF_CHANGES_BACKUPS,
 };
 
 const struct rf_subcommand rf_cmd_backup_restic = {
-    .name = "backup restic",
-    .usage = "[--copy] -- ARGUMENT…",
+    RF_COMMAND("backup restic", "[--copy] -- ARGUMENT…", run_restic),
     .summary = "run restic on the node's repository",
-    .options = restic_options,
     .help = "The exit status is that of restic.\n",
-    .run = restic,
+    RF_OPTIONS(RF_FLAG(copy, "copy", "use the second repository, `backup.copy`")),
+    .words = {1, RF_MANY, "expected a restic command"},
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_READS_GUEST | RF_USES_FILES | RF_GIVES_ROOT | RF_CHANGES_BACKUPS | RF_DESTROYS_DATA,
 };

@@ -22,17 +22,14 @@ static void follow_profile(struct rf_backup *backup, struct rf_on_node *node, ch
     memcpy(known, digest, sizeof(digest));
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    rf_autobackupcommand struct rf_backup_command command = {0};
+    (void)err;
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
     rf_autoonnode struct rf_on_node current = {0};
     char digest[RF_SHA256_HEX] = "";
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    if (rf_backup_command_open(&command, &error) < 0)
-        return rf_say_error(error);
-    rf_backup_command_report(&command, true);
+    call->audience = RF_AUDIENCE_JSON;
+    rf_backup_command_report(&command);
     rf_autopull rf_pull *pull = rf_pull_new(&command.backup, &command.failures);
     while (pull && rf_pull_round(pull)) {
         sleep(1);
@@ -42,9 +39,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 }
 
 const struct rf_subcommand rf_cmd_backup_pull = {
-    .name = "backup pull",
-    .usage = "",
+    RF_HIDDEN_COMMAND("backup pull", "", run),
     .summary = "serve and fill the disks of live restores (run by a service)",
-    .hidden = true,
-    .run = run,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_CHANGES_GUEST,
 };

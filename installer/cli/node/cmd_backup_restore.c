@@ -13,7 +13,6 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/claim.h"
-#include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/restore.h"
 #include "postinstall/operations/supersede.h"
@@ -28,18 +27,12 @@
 #include <time.h>
 
 struct options {
-    bool json, live, accept_loss, discard_newer;
+    bool live, accept_loss, discard_newer;
     const char *at, *output, *disk;
+    size_t index; /* of that disk */
 };
 
-#define AT_OPTION                                                                                                      \
-    RF_OPTION_TEXT(struct options, at, "at", "TIME|ID", "use the last backup by this time, or the one with this id")
-
-static void print_json(const json_t *document)
-{
-    rf_autofree char *text = rf_json_text(document);
-    fputs(text, stdout);
-}
+#define AT_OPTION RF_TEXT(at, "at", "TIME|ID", "use the last backup by this time, or the one with this id")
 
 /* In the node's time zone, as --at expects it. */
 static char *local_time(const json_t *entry)
@@ -92,29 +85,20 @@ static void annotate(const struct rf_backup *backup, json_t *snapshot)
         json_object_set_new(snapshot, "future", json_true());
 }
 
-static int list(const struct rf_subcommand *self, int argc, char **argv)
+static int list(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    rf_autobackupcommand struct rf_backup_command command = {0};
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
     rf_autojson json_t *shown = json_array();
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count > 1)
-        return rf_say_usage(self, "expected at most one guest");
-    if (rf_backup_command_open(&command, &error) < 0 || rf_backup_open(&command.backup, RF_BACKUP_READ, &error) < 0)
-        return rf_say_error(error);
+    if (rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
+        return -1;
     for (size_t i = 0; i < json_array_size(command.backup.snapshots); i++) {
         json_t *snapshot = json_array_get(command.backup.snapshots, i);
         const char *guest = rf_json_string(snapshot, "guest");
         annotate(&command.backup, snapshot);
-        if (!count || (guest && strcmp(guest, words[0]) == 0))
+        if (!call->count || (guest && strcmp(guest, call->words[0]) == 0))
             json_array_append(shown, snapshot);
     }
-    (options.json ? print_json : print_snapshots)(shown);
-    return RF_OK;
+    return rf_call_print(call, RF_STEAL(shown), print_snapshots);
 }
 
 static int lock_node(struct rf_lock *ret_lock, rf_error **err)
@@ -137,75 +121,77 @@ static int work_restore(struct rf_backup *backup, const struct rf_node_guest *gu
 }
 
 /* `apply` needs the node's mount namespace, which the restore has left. */
-static int start_restored(struct rf_backup_command *command, int mounts, bool json)
+static int start_restored(struct rf_backup_command *command, int mounts, rf_error **err)
 {
-    rf_error *error = NULL;
+    struct rf_call *call = command->call;
     rf_backup_command_end(command, "starting the guest; its data keeps arriving in the background");
     rf_backup_command_close(command);
+    rf_call_deliver(call);
+    rf_on_node_close(&call->node);
     if (unshare(CLONE_FS) == 0 && setns(mounts, CLONE_NEWNS) == 0)
-        execv("/proc/self/exe", (char *const *)RF_ARGV("richtfest", "apply", "--node", json ? "--json" : NULL));
-    rf_fail_errno(&error, RF_FAILED, errno, "cannot run 'richtfest apply --node'");
-    return rf_say_error(error);
+        execv("/proc/self/exe", (char *const *)RF_ARGV("richtfest", "apply", "--node", call->json ? "--json" : NULL));
+    return rf_fail_errno(err, RF_FAILED, errno, "cannot run 'richtfest apply --node'");
 }
 
-static int accept_loss(struct rf_backup_command *command, const struct rf_node_guest *guest, bool json)
+static int accept_loss(struct rf_backup_command *command, const struct rf_node_guest *guest)
 {
-    rf_backup_command_report(command, json);
-    rf_live_accept_loss(&command->env, guest, &command->failures);
+    rf_backup_command_report(command);
+    rf_live_accept_loss(command->backup.env, guest, &command->failures);
     return rf_backup_command_end(command, "these ranges now read as zeroes; check the guest's file systems and data");
 }
 
 /* The node is read again after a wait, during which anything may have happened to the guest. */
-static const struct rf_node_guest *open_guest(struct rf_backup_command *command, const char *name, bool claim,
-                                              rf_error **err)
+static const struct rf_node_guest *claim_guest(struct rf_call *call, bool claim, rf_error **err)
 {
-    for (;; rf_backup_command_close(command)) {
-        if (rf_backup_command_open(command, err) < 0 || rf_backup_configured(command->node.model, err) < 0)
-            return NULL;
-        const rf_node_model *model = command->node.model;
-        const struct rf_node_guest *guest = rf_backup_command_guest(command, name, err);
+    const char *name = call->words[0];
+    while (rf_backup_configured(call->node.model, err) == 0) {
+        const struct rf_node_guest *guest = rf_find_guest(call->node.model, name, RF_HINT_LIST, err);
         const int taken =
-            guest && claim ? rf_guest_claim_try(model, name, RF_OP_RESTORE, &command->node.claim, err) : 1;
+            guest && claim ? rf_guest_claim_try(call->node.model, name, RF_OP_RESTORE, &call->node.claim, err) : 1;
         if (taken)
             return taken > 0 ? guest : NULL;
-        if (rf_claim_await(model, name, RF_OP_RESTORE, 0, NULL, err) < 0)
-            return NULL;
+        if (rf_claim_await(call->node.model, name, RF_OP_RESTORE, 0, NULL, err) < 0)
+            break;
+        rf_on_node_close(&call->node);
+        if (rf_on_node_open_partly(&call->node, err) < 0)
+            break;
     }
+    return NULL;
 }
 
-static int restore(const struct rf_subcommand *self, int argc, char **argv)
+static int check_restore(struct rf_call *call)
 {
-    struct options options = {0};
-    rf_autobackupcommand struct rf_backup_command command = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 1)
-        return rf_say_usage(self, "expected one guest");
-    if (options.accept_loss && (options.live || options.at))
-        return rf_say_usage(self, "--accept-data-loss concerns the running restore, and takes neither --live nor --at");
-    const struct rf_node_guest *guest = open_guest(&command, words[0], !options.accept_loss, &error);
-    if (guest && options.accept_loss)
-        return accept_loss(&command, guest, options.json);
-    if (!guest || rf_guest_may_replace_disk(guest, &error) < 0) /* a refusal is no reason for an alert */
-        return rf_say_error(error);
-    rf_backup_command_report(&command, options.json);
+    const struct options *options = call->options;
+    if (options->accept_loss && (options->live || options->at))
+        return rf_usage(call, "--accept-data-loss concerns the running restore, and takes neither --live nor --at");
+    return 0;
+}
+
+static int restore(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    const struct rf_node_guest *guest = claim_guest(call, !options->accept_loss, err);
+    if (!guest)
+        return -1;
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
+    if (options->accept_loss)
+        return accept_loss(&command, guest);
+    if (rf_guest_may_replace_disk(guest, err) < 0) /* a refusal is no reason for an alert */
+        return -1;
+    rf_backup_command_report(&command);
     rf_autofd int mounts = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
-    if (rf_backup_command_job(&command, (struct rf_job){RF_JOB_RESTORE, guest}, work_restore, &options) && options.live)
-        return start_restored(&command, mounts, options.json);
-    rf_autofree char *message = rf_format("restored %s; run 'richtfest apply --node' to start it%s", words[0],
+    if (rf_backup_command_job(&command, (struct rf_job){RF_JOB_RESTORE, guest}, work_restore, options) && options->live)
+        return start_restored(&command, mounts, err);
+    rf_autofree char *message = rf_format("restored %s; run 'richtfest apply --node' to start it%s", call->words[0],
                                           guest->recipe->serves_directory ? " and to re-enrol the domain members" : "");
     return rf_backup_command_end(&command, message);
 }
 
-static int confirm_guest(const char *name, rf_error **err)
+static int confirm_guest(struct rf_call *call, rf_error **err)
 {
-    rf_autobackupcommand struct rf_backup_command command = {0};
-    if (rf_backup_command_open(&command, err) < 0)
-        return -1;
-    const struct rf_node_guest *guest = rf_backup_command_guest(&command, name, err);
+    const char *name = call->words[0];
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
+    const struct rf_node_guest *guest = rf_find_guest(call->node.model, name, RF_HINT_LIST, err);
     if (!guest || rf_require(guest->node, name, RF_DO_CONFIRM, err) < 0 ||
         rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
         return -1;
@@ -215,19 +201,7 @@ static int confirm_guest(const char *name, rf_error **err)
                rf_guest_settled(guest) ? "backup run" : "apply --node");
     else if (confirmed == 0)
         printf("%s needs no confirmation\n", name);
-    return confirmed;
-}
-
-static int confirm(const struct rf_subcommand *self, int argc, char **argv)
-{
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 1)
-        return rf_say_usage(self, "expected one guest");
-    return confirm_guest(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
+    return confirmed < 0 ? -1 : 0;
 }
 
 static void print_files(const json_t *answer, const char *output)
@@ -254,103 +228,96 @@ static void note_missed(const struct rf_backup *backup, const char *name, const 
     rf_step_note(backup->env, "warning: %s", text);
 }
 
-static int read_files(const char *guest, size_t disk, const char *path, const struct options *options, rf_error **err)
+static int check_files(struct rf_call *call)
 {
-    rf_autobackupcommand struct rf_backup_command command = {0};
+    struct options *options = call->options;
+    if (call->words[1][0] != '/')
+        return rf_wrong_words(call);
+    if (!rf_disk_index_parse(options->disk, &options->index))
+        return rf_usage(call, "--disk expects a number from 1 to %d", RF_GUEST_DISKS_MAX);
+    if (options->output && rf_exists(options->output))
+        return rf_fail(&call->error, RF_FAILED, "%s exists; choose a new file", options->output);
+    return 0;
+}
+
+static int read_files(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
     /* To qemu-nbd, a relative path with a colon is a URL. */
     rf_autofree char *output =
         options->output ? rf_format("%s%s", options->output[0] == '/' ? "" : "./", options->output) : NULL;
-    if (output && rf_exists(output))
-        return rf_fail(err, RF_FAILED, "%s exists; choose a new file", options->output);
-    if (rf_backup_command_open(&command, err) < 0 || rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
+    if (rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
         return -1;
-    const json_t *snapshot = rf_backup_choose(&command.backup, guest, options->at, err);
+    const json_t *snapshot = rf_backup_choose(&command.backup, call->words[0], options->at, err);
     if (snapshot)
-        note_missed(&command.backup, guest, options->at, snapshot);
-    rf_autojson json_t *answer =
-        snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), disk, path, output, err) : NULL;
+        note_missed(&command.backup, call->words[0], options->at, snapshot);
+    rf_autojson json_t *answer = snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"),
+                                                            options->index, call->words[1], output, err)
+                                          : NULL;
     if (!answer)
         return -1;
-    if (options->json)
-        print_json(answer);
+    if (call->json)
+        rf_print_json(RF_STEAL(answer));
     else
         print_files(answer, options->output);
     return 0;
 }
 
-static int files(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 2 || words[1][0] != '/')
-        return rf_say_usage(self, "expected a guest and an absolute path");
-    size_t disk;
-    if (!rf_disk_index_parse(options.disk, &disk))
-        return rf_say_usage(self, "--disk expects a number from 1 to %d", RF_GUEST_DISKS_MAX);
-    return read_files(words[0], disk, words[1], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
-static const struct rf_option list_options[] = {RF_OPTION_FLAG(struct options, json, "json", "print the list as JSON"),
-                                                {0}};
-static const struct rf_option restore_options[] = {
-    AT_OPTION,
-    RF_OPTION_FLAG(struct options, live, "live", "start the guest at once, and fetch its data in the background"),
-    RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
-                   "go on although a copy or an unfinished live restore has newer data"),
-    RF_OPTION_FLAG(struct options, accept_loss, "accept-data-loss",
-                   "finish a live restore without the data that it reports lost"),
-    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "same as --accept-data-loss"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
-    {0}};
-static const struct rf_option files_options[] = {
-    AT_OPTION,
-    RF_OPTION_TEXT(struct options, disk, "disk", "NUMBER", "read this disk; data disks start at 2"),
-    RF_OPTION_TEXT(struct options, output, "output", "FILE",
-                   "copy PATH to this new file; a directory as a tar archive"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"),
-    {0}};
-
 const struct rf_subcommand rf_cmd_backup_list = {
-    .name = "backup list",
-    .usage = "[GUEST] [--json]",
+    RF_COMMAND("backup list", "[GUEST] [--json]", list),
     .summary = "list the backups in the repository",
-    .options = list_options,
-    .run = list,
+    RF_ONLY_JSON("print the list as JSON"),
+    .words = {0, 1, "expected at most one guest"},
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_READS_NODE,
 };
 
 const struct rf_subcommand rf_cmd_backup_restore = {
-    .name = "backup restore",
-    .usage = "GUEST [--at TIME|ID] [--live | --accept-data-loss] [--discard-newer] [--json]",
+    RF_COMMAND("backup restore", "GUEST [--at TIME|ID] [--live | --accept-data-loss] [--discard-newer] [--json]",
+               restore),
     .summary = "replace a guest with its backup, keeping the old disk as a file",
-    .options = restore_options,
     .help =
         "Shut the guest down first. TIME is local, as in \"2026-03-01\" or \"2026-03-01 14:30\"; the default is the\n"
         "newest backup of the guest's current disk. The guest's snapshots stay with the old disk.\n"
         "An interrupted restore keeps the guest off until you repeat it, or run 'richtfest guest abandon'.\n"
         "--live applies the profile and returns once the guest is healthy.\n",
+    RF_OPTIONS(AT_OPTION,
+               RF_FLAG(live, "live", "start the guest at once, and fetch its data in the background",
+                       .effects = RF_CHANGES_POWER | RF_CHANGES_NODE),
+               RF_FLAG(discard_newer, RF_DISCARD_NEWER,
+                       "go on although a copy or an unfinished live restore has newer data",
+                       .effects = RF_DESTROYS_DATA),
+               RF_FLAG(accept_loss, "accept-data-loss", "finish a live restore without the data that it reports lost"),
+               RF_FLAG(accept_loss, "accept-loss", "same as --accept-data-loss"), RF_OPTION_EVENTS),
+    RF_ONE_GUEST,
+    .check = check_restore,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_CHANGES_GUEST | RF_DESTROYS_DATA,
     .outlives_session = true,
-    .run = restore,
 };
 
 const struct rf_subcommand rf_cmd_backup_confirm = {
-    .name = "backup confirm",
-    .usage = "GUEST",
+    RF_COMMAND("backup confirm", "GUEST", confirm_guest),
     .summary = "allow a new disk under a name that has backups of another one",
     .help =
         "The earlier backups are kept and no longer expire. 'richtfest backup restore GUEST --at ID' restores one.\n",
-    .run = confirm,
+    RF_ONE_GUEST,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_CHANGES_BACKUPS,
 };
 
 const struct rf_subcommand rf_cmd_backup_files = {
-    .name = "backup files",
-    .usage = "GUEST PATH [--at TIME|ID] [--disk NUMBER] [--output FILE] [--json]",
+    RF_COMMAND("backup files", "GUEST PATH [--at TIME|ID] [--disk NUMBER] [--output FILE] [--json]", read_files),
     .summary = "list or copy files from a guest's backup",
-    .options = files_options,
     .help = "Without --output, lists PATH. A temporary VM with 512 MiB of memory and no network reads the backup.\n",
+    RF_OPTIONS(AT_OPTION, RF_TEXT(disk, "disk", "NUMBER", "read this disk; data disks start at 2"),
+               RF_TEXT(output, "output", "FILE", "copy PATH to this new file; a directory as a tar archive",
+                       .effects = RF_USES_FILES),
+               RF_OPTION_JSON("print the result as JSON")),
+    .words = {2, 2, "expected a guest and an absolute path"},
+    .check = check_files,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_READS_GUEST,
     .outlives_session = true,
-    .run = files,
 };

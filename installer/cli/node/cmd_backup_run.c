@@ -15,19 +15,15 @@
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/recovery.h"
-#include "postinstall/model/claim.h"
-#include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/restore/restore_test.h"
 
 #include <string.h>
 
 struct options {
-    bool json, full, accept_loss, scheduled;
+    bool full, accept_loss, scheduled;
     const char *at;
 };
-
-#define JSON_OPTION RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines")
 
 static int work_guest(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
                       rf_error **err)
@@ -97,7 +93,7 @@ static void report_uncovered(struct rf_backup_command *command, const struct rf_
 
 static void run_all(struct rf_backup_command *command, enum rf_job_kind kind, const struct options *options)
 {
-    const rf_node_model *model = command->node.model;
+    const rf_node_model *model = command->call->node.model;
     size_t count = 0;
     rf_autofree struct rf_job *jobs = kind == RF_JOB_BACKUP ? rf_backup_agenda(model, &count) : NULL;
     for (size_t i = 0; i < count; i++)
@@ -110,20 +106,6 @@ static void run_all(struct rf_backup_command *command, enum rf_job_kind kind, co
             rf_backup_command_job(command, (struct rf_job){kind, &model->guests[i]}, works[kind], options);
     if (!rf_job_per_guest(kind))
         rf_backup_command_job(command, (struct rf_job){kind, NULL}, works[kind], options);
-}
-
-/* The jobs of one kind for the named guests; without names, for all that are backed up. */
-static int run_kind(struct rf_backup_command *command, enum rf_job_kind kind, char **names, int count,
-                    const struct options *options)
-{
-    for (int i = 0; i < count; i++)
-        rf_backup_command_job(command, (struct rf_job){kind, rf_backup_command_guest(command, names[i], NULL)},
-                              works[kind], options);
-    if (!count)
-        run_all(command, kind, options);
-    if (kind == RF_JOB_BACKUP)
-        rf_backup_forget_files(command->node.model);
-    return rf_backup_command_end(command, "finished");
 }
 
 static int permit(const rf_node_model *model, enum rf_job_kind kind, rf_error **err)
@@ -142,76 +124,43 @@ static int permit(const rf_node_model *model, enum rf_job_kind kind, rf_error **
     return 0;
 }
 
-static int run_by_hand(const struct rf_subcommand *self, int argc, char **argv, enum rf_job_kind kind)
+/* The jobs of one kind for the named guests; without names, for all that are backed up. */
+static int run_by_hand(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    rf_autobackupcommand struct rf_backup_command command = {0};
-    rf_error *error = NULL;
-    char **names;
-    const int count = rf_read_options(self, argc, argv, &options, &names);
-    if (count < 0)
-        return RF_USAGE;
-    if (count && !rf_job_per_guest(kind))
-        return rf_say_usage(self, "expected no argument");
-    if (rf_backup_command_open(&command, &error) < 0 || rf_backup_configured(command.node.model, &error) < 0)
-        return rf_say_error(error);
-    for (int i = 0; i < count; i++)
-        if (!rf_backup_command_guest(&command, names[i], &error))
-            return rf_say_error(error);
-    if (permit(command.node.model, kind, &error) < 0)
-        return rf_say_error(error);
-    rf_backup_command_report(&command, options.json);
-    return run_kind(&command, kind, names, count, &options);
-}
-
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    return run_by_hand(self, argc, argv, RF_JOB_BACKUP);
-}
-
-static int test(const struct rf_subcommand *self, int argc, char **argv)
-{
-    return run_by_hand(self, argc, argv, RF_JOB_TEST);
-}
-
-static int check(const struct rf_subcommand *self, int argc, char **argv)
-{
-    return run_by_hand(self, argc, argv, RF_JOB_CHECK);
-}
-
-static int copy(const struct rf_subcommand *self, int argc, char **argv)
-{
-    return run_by_hand(self, argc, argv, RF_JOB_COPY);
-}
-
-static int prune(const struct rf_subcommand *self, int argc, char **argv)
-{
-    return run_by_hand(self, argc, argv, RF_JOB_PRUNE);
+    const enum rf_job_kind kind = *(const enum rf_job_kind *)call->command->variant;
+    const struct options *options = call->options;
+    const rf_node_model *model = call->node.model;
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
+    if (rf_backup_configured(model, err) < 0)
+        return -1;
+    for (char **name = call->words; *name; name++)
+        if (!rf_find_guest(model, *name, RF_HINT_LIST, err))
+            return -1;
+    if (permit(model, kind, err) < 0)
+        return -1;
+    rf_backup_command_report(&command);
+    for (char **name = call->words; *name; name++)
+        rf_backup_command_job(&command, (struct rf_job){kind, rf_node_guest_named(model, *name)}, works[kind], options);
+    if (!call->count)
+        run_all(&command, kind, options);
+    if (kind == RF_JOB_BACKUP)
+        rf_backup_forget_files(model);
+    return rf_backup_command_end(&command, "finished");
 }
 
 /* An idle timer run opens no report, and so leaves no trace. */
-struct timer {
-    struct rf_backup_command command;
-    bool reporting;
-};
-
-static void timer_close(struct timer *timer)
+static struct rf_backup_command *reporting(struct rf_backup_command *timer)
 {
-    rf_backup_command_close(&timer->command);
-}
-
-static struct rf_backup_command *reporting(struct timer *timer)
-{
-    if (!timer->reporting)
-        rf_backup_command_report(&timer->command, true);
-    timer->reporting = true;
-    return &timer->command;
+    timer->call->audience = RF_AUDIENCE_JSON;
+    if (!timer->call->session.events)
+        rf_backup_command_report(timer);
+    return timer;
 }
 
 /* `only` is the id of a job to wait for, or NULL for all that have ended. */
-static void recover_jobs(struct timer *timer, const char *only)
+static void recover_jobs(struct rf_backup_command *timer, const char *only)
 {
-    const rf_node_model *model = timer->command.node.model;
+    const rf_node_model *model = timer->call->node.model;
     for (enum rf_job_kind kind = 0; kind < RF_JOB_KINDS; kind++)
         for (size_t i = 0; i < (rf_job_per_guest(kind) ? model->guests_count : 1); i++) {
             const struct rf_job job = {kind, rf_job_per_guest(kind) ? &model->guests[i] : NULL};
@@ -221,9 +170,9 @@ static void recover_jobs(struct timer *timer, const char *only)
         }
 }
 
-static void report_overdue(struct timer *timer, struct rf_job job)
+static void report_overdue(struct rf_backup_command *timer, struct rf_job job)
 {
-    const rf_node_model *model = timer->command.node.model;
+    const rf_node_model *model = timer->call->node.model;
     bool overdue;
     if (!rf_backup_overdue_changed(model, job, time(NULL), &overdue))
         return;
@@ -232,151 +181,119 @@ static void report_overdue(struct timer *timer, struct rf_job job)
         overdue ? rf_format("overdue: none has succeeded for more than %u hours; see 'richtfest status'",
                             rf_backup_overdue_hours(model->profile))
                 : rf_strdup("no longer overdue");
-    rf_emit(reporting(timer)->env.events, &(struct rf_event){.step = step,
-                                                             .title = title,
-                                                             .state = overdue ? RF_STATE_FAILED : RF_DONE,
-                                                             .message = message,
-                                                             .seconds = -1,
-                                                             .code = overdue ? RF_FAILED : RF_OK});
+    rf_emit(reporting(timer)->backup.env->events, &(struct rf_event){.step = step,
+                                                                     .title = title,
+                                                                     .state = overdue ? RF_STATE_FAILED : RF_DONE,
+                                                                     .message = message,
+                                                                     .seconds = -1,
+                                                                     .code = overdue ? RF_FAILED : RF_OK});
     rf_job_note(model, job, "overdue", json_boolean(overdue));
 }
 
-static void start(struct timer *timer, struct rf_job job)
+static void start(struct rf_backup_command *timer, struct rf_job job)
 {
     static const struct options defaults = {.scheduled = true};
     if (job.kind == RF_JOB_COPY) /* if it never starts, it becomes overdue */
-        rf_run_argv(timer->command.env.runner, RF_ARGV("systemctl", "start", "--no-block", RF_OFFSITE_UNIT), NULL);
+        rf_run_argv(timer->backup.env->runner, RF_ARGV("systemctl", "start", "--no-block", RF_OFFSITE_UNIT), NULL);
     else
         rf_backup_command_job(reporting(timer), job, works[job.kind], &defaults);
 }
 
-static int due(const struct rf_subcommand *self, int argc, char **argv)
+static int due(struct rf_call *call, rf_error **err)
 {
-    RF_CLEANUP(timer_close) struct timer timer = {0};
-    rf_error *error = NULL;
+    (void)err;
+    rf_autobackupcommand struct rf_backup_command timer = rf_backup_command(call);
     size_t count;
-    if (!rf_read_options_only(self, argc, argv, NULL))
-        return RF_USAGE;
-    if (rf_backup_command_open(&timer.command, &error) < 0)
-        return rf_say_error(error);
-    const rf_node_model *model = timer.command.node.model;
+    const rf_node_model *model = call->node.model;
     recover_jobs(&timer, NULL);
     rf_partial_expire(model);
     rf_autofree struct rf_job *jobs = rf_backup_agenda(model, &count);
     if (model->profile->backup.repository && rf_survey_due(model))
-        rf_backup_open(&timer.command.backup, RF_BACKUP_READ, NULL); /* `status` reports the findings or the failure */
-    rf_backup_compare_files(&timer.command.backup, false);
+        rf_backup_open(&timer.backup, RF_BACKUP_READ, NULL); /* `status` reports the findings or the failure */
+    rf_backup_compare_files(&timer.backup, false);
     for (size_t i = 0; i < count; i++) {
         if (rf_backup_is_due(model, jobs[i]) && rf_backup_may_start(model, jobs[i]))
             start(&timer, jobs[i]);
         report_overdue(&timer, jobs[i]);
     }
-    if (timer.reporting)
-        rf_backup_compare_files(&timer.command.backup, true);
-    return timer.reporting ? rf_backup_command_end(&timer.command, "the scheduled backup jobs have ended") : RF_OK;
+    if (call->session.events)
+        rf_backup_compare_files(&timer.backup, true);
+    return call->session.events ? rf_backup_command_end(&timer, "the scheduled backup jobs have ended") : RF_OK;
 }
 
-static int cleanup(const struct rf_subcommand *self, int argc, char **argv)
+static int cleanup(struct rf_call *call, rf_error **err)
 {
-    RF_CLEANUP(timer_close) struct timer timer = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count > 1)
-        return rf_say_usage(self, "expected at most one job");
     /* systemd runs ExecStopPost even if ExecCondition found no backup section: every five minutes on such a node. */
     const char *result = getenv("SERVICE_RESULT");
     if (result && strcmp(result, "exec-condition") == 0)
         return RF_OK;
-    if (rf_backup_command_open(&timer.command, &error) < 0)
-        return rf_say_error(error);
-    recover_jobs(&timer, count ? words[0] : NULL);
-    return timer.reporting ? rf_backup_command_end(&timer.command, "cleaned up after an interrupted backup job")
-                           : RF_OK;
+    if (rf_on_node_open_partly(&call->node, err) < 0)
+        return -1;
+    rf_autobackupcommand struct rf_backup_command timer = rf_backup_command(call);
+    recover_jobs(&timer, call->words[0]);
+    return call->session.events ? rf_backup_command_end(&timer, "cleaned up after an interrupted backup job") : RF_OK;
 }
 
-static const struct rf_option run_options[] = {
-    RF_OPTION_FLAG(struct options, full, "full", "read the whole disk instead of the changed segments"),
-    JSON_OPTION,
-    {0}};
-static const struct rf_option test_options[] = {
-    RF_OPTION_TEXT(struct options, at, "at", "TIME|ID", "use the last backup by this time, or the one with this id"),
-    JSON_OPTION,
-    {0}};
-static const struct rf_option check_options[] = {
-    RF_OPTION_FLAG(struct options, full, "full", "download and verify all data instead of a twelfth"),
-    RF_OPTION_FLAG(struct options, accept_loss, "acknowledge", "clear the alert about backups that have vanished"),
-    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "same as --acknowledge"),
-    JSON_OPTION,
-    {0}};
-static const struct rf_option copy_options[] = {
-    RF_OPTION_FLAG(struct options, accept_loss, "acknowledge", "clear the alert about backups that the copy has lost"),
-    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "same as --acknowledge"),
-    JSON_OPTION,
-    {0}};
-static const struct rf_option prune_options[] = {JSON_OPTION, {0}};
+#define JOB(kind, guests)                                                                                              \
+    .variant = &(const enum rf_job_kind){kind}, .words = {0, guests, "expected no argument"},                          \
+    .access = RF_ACCESS_PARTLY, .outlives_session = true
 
 const struct rf_subcommand rf_cmd_backup_run = {
-    .name = "backup run",
-    .usage = "[GUEST…] [--full] [--json]",
+    RF_COMMAND("backup run", "[GUEST…] [--full] [--json]", run_by_hand),
     .summary = "back up guests now",
-    .options = run_options,
     .help = "Without GUEST, backs up the node's identity and all its guests except those with `backup: false`.\n",
-    .outlives_session = true,
-    .run = run,
+    RF_OPTIONS(RF_FLAG(full, "full", "read the whole disk instead of the changed segments"), RF_OPTION_EVENTS),
+    JOB(RF_JOB_BACKUP, RF_MANY),
+    .effects = RF_CHANGES_BACKUPS,
 };
 
 const struct rf_subcommand rf_cmd_backup_test = {
-    .name = "backup test",
-    .usage = "[GUEST…] [--at TIME|ID] [--json]",
+    RF_COMMAND("backup test", "[GUEST…] [--at TIME|ID] [--json]", run_by_hand),
     .summary = "boot backups on an isolated network and run their probes",
-    .options = test_options,
     .help = "The guests keep running. A test is skipped if the node lacks the memory for a second copy.\n",
-    .outlives_session = true,
-    .run = test,
+    RF_OPTIONS(RF_TEXT(at, "at", "TIME|ID", "use the last backup by this time, or the one with this id"),
+               RF_OPTION_EVENTS),
+    JOB(RF_JOB_TEST, RF_MANY),
+    .effects = RF_CHANGES_BACKUPS,
 };
 
 const struct rf_subcommand rf_cmd_backup_check = {
-    .name = "backup check",
-    .usage = "[--full] [--acknowledge] [--json]",
+    RF_COMMAND("backup check", "[--full] [--acknowledge] [--json]", run_by_hand),
     .summary = "verify the backup repository",
-    .options = check_options,
-    .outlives_session = true,
-    .run = check,
+    RF_OPTIONS(RF_FLAG(full, "full", "download and verify all data instead of a twelfth"),
+               RF_FLAG(accept_loss, "acknowledge", "clear the alert about backups that have vanished"),
+               RF_FLAG(accept_loss, "accept-loss", "same as --acknowledge"), RF_OPTION_EVENTS),
+    JOB(RF_JOB_CHECK, 0),
+    .effects = RF_CHANGES_BACKUPS,
 };
 
 const struct rf_subcommand rf_cmd_backup_prune = {
-    .name = "backup prune",
-    .usage = "[--json]",
+    RF_COMMAND("backup prune", "[--json]", run_by_hand),
     .summary = "delete the backups that `backup.keep` no longer covers",
-    .options = prune_options,
-    .outlives_session = true,
-    .run = prune,
+    RF_OPTIONS(RF_OPTION_EVENTS),
+    JOB(RF_JOB_PRUNE, 0),
+    .effects = RF_CHANGES_BACKUPS | RF_DESTROYS_DATA,
 };
 
 const struct rf_subcommand rf_cmd_backup_copy = {
-    .name = "backup copy",
-    .usage = "[--acknowledge] [--json]",
+    RF_COMMAND("backup copy", "[--acknowledge] [--json]", run_by_hand),
     .summary = "copy new backups to the second repository now, and repair it",
-    .options = copy_options,
-    .outlives_session = true,
-    .run = copy,
+    RF_OPTIONS(RF_FLAG(accept_loss, "acknowledge", "clear the alert about backups that the copy has lost"),
+               RF_FLAG(accept_loss, "accept-loss", "same as --acknowledge"), RF_OPTION_EVENTS),
+    JOB(RF_JOB_COPY, 0),
+    .effects = RF_CHANGES_BACKUPS,
 };
 
 const struct rf_subcommand rf_cmd_backup_due = {
-    .name = "backup due",
-    .usage = "",
+    RF_HIDDEN_COMMAND("backup due", "", due),
     .summary = "run the backup jobs that are due (run by a timer)",
-    .hidden = true,
-    .run = due,
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_CHANGES_BACKUPS | RF_DESTROYS_DATA,
 };
 
 const struct rf_subcommand rf_cmd_backup_cleanup = {
-    .name = "backup cleanup",
-    .usage = "[JOB]",
+    RF_HIDDEN_COMMAND("backup cleanup", "[JOB]", cleanup),
     .summary = "thaw guests and report the failure after a backup job was killed",
-    .hidden = true,
-    .run = cleanup,
+    .words = {0, 1, "expected at most one job"},
+    .effects = RF_CHANGES_BACKUPS | RF_CHANGES_GUEST,
 };

@@ -3,61 +3,53 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/printable.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/status/event_log.h"
-
-#include <string.h>
 
 enum { LIMIT_MAX = 10000 };
 
 struct options {
     const char *limit;
-    bool json;
+    long count; /* the limit, parsed */
 };
 
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, limit, "limit", "N", "print the last N events (default: 50)"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the events as a JSON array"),
-    {0}};
-
 /* Messages may quote a guest, and must not control the terminal. */
-static void print_event(const json_t *event)
+static void print_events(const json_t *events)
 {
-    const char *title = rf_json_string(event, "title"), *message = rf_json_string(event, "message");
-    rf_autofree char *line =
-        rf_format("%s  %-6s  %s%s%s", rf_json_string(event, "time"), rf_json_string(event, "state"), title ?: "",
-                  title && message ? ": " : "", message ?: "");
-    puts(rf_printable(line));
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        const char *title = rf_json_string(event, "title"), *message = rf_json_string(event, "message");
+        rf_autofree char *line =
+            rf_format("%s  %-6s  %s%s%s", rf_json_string(event, "time"), rf_json_string(event, "state"), title ?: "",
+                      title && message ? ": " : "", message ?: "");
+        puts(rf_printable(line));
+    }
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int check(struct rf_call *call)
 {
-    struct options options = {.limit = "50"};
-    rf_error *error = NULL;
+    struct options *options = call->options;
     char *end;
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    const long limit = strtol(options.limit, &end, 10);
-    if (*end || limit < 1 || limit > LIMIT_MAX)
-        return rf_say_usage(self, "--limit needs a number from 1 to %d", LIMIT_MAX);
-    rf_autojson json_t *events =
-        rf_node_check(&error) < 0 ? NULL : rf_event_log_tail(RF_STATE_EVENTS, (size_t)limit, &error);
-    if (!events)
-        return rf_say_error(error);
-    if (options.json)
-        rf_print_json(json_incref(events));
-    for (size_t i = 0; !options.json && i < json_array_size(events); i++)
-        print_event(json_array_get(events, i));
-    return RF_OK;
+    options->count = strtol(options->limit, &end, 10);
+    if (*end || options->count < 1 || options->count > LIMIT_MAX)
+        return rf_usage(call, "--limit needs a number from 1 to %d", LIMIT_MAX);
+    return 0;
+}
+
+static int run(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    return rf_call_print(call, rf_event_log_tail(RF_STATE_EVENTS, (size_t)options->count, err), print_events);
 }
 
 const struct rf_subcommand rf_cmd_events = {
-    .name = "events",
-    .usage = "[--limit N] [--json]",
+    RF_COMMAND("events", "[--limit N] [--json]", run),
     .summary = "list the node's latest completed and failed steps",
-    .options = known,
     .help = RF_STATE_EVENTS " has all events, including progress.\n",
-    .run = run,
+    RF_OPTIONS(RF_TEXT(limit, "limit", "N", "print the last N events (default: 50)"),
+               RF_OPTION_JSON("print the events as a JSON array")),
+    RF_DEFAULTS(.limit = "50"),
+    .check = check,
+    .access = RF_ACCESS_NODE,
+    .effects = RF_READS_NODE,
 };

@@ -3,23 +3,16 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/node/guest_result.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
-#include "postinstall/admission/require.h"
-#include "postinstall/guest/damage.h"
+#include "installer/cli/frame.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/libvirt.h"
-#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/snapshot.h"
-#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/rollback.h"
+#include "postinstall/operations/snapshot.h"
 #include "postinstall/operations/supersede.h"
 #include "postinstall/restore/test_network.h"
-#include "postinstall/sharing/follow.h"
 
 #include <errno.h>
 #include <string.h>
@@ -46,23 +39,21 @@ static void print_guest(const json_t *guest)
            rf_json_true(guest, "restart_needed") ? "  changed: restart required" : "");
 }
 
-static int list_guests(bool json, rf_error **err)
+static int list_guests(struct rf_call *call, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autojson json_t *list = rf_on_node_open(&node, err) == 0 ? rf_guest_list(node.model, err) : NULL;
+    rf_autojson json_t *list = rf_guest_list(call->node.model, err);
     if (!list)
         return -1;
-    if (json) {
-        rf_autofree char *text = rf_json_text(list);
-        fputs(text, stdout);
+    if (call->json) {
+        rf_print_json(RF_STEAL(list));
         return 0;
     }
     printf("%-15s %-18s %-10s %5s %-10s %-9s %-15s %9s\n", "GUEST", "RECIPE", "STATE", "CORES", "MEMORY", "DISK",
            "ADDRESS", "SNAPSHOTS");
     for (size_t i = 0; i < json_array_size(list); i++)
         print_guest(json_array_get(list, i));
-    for (size_t i = 0; i < node.model->guests_count; i++) {
-        const struct rf_node_guest *guest = &node.model->guests[i];
+    for (size_t i = 0; i < call->node.model->guests_count; i++) {
+        const struct rf_node_guest *guest = &call->node.model->guests[i];
         if (!rf_guest_is_local(guest))
             printf("%-15s %-18s on node %s\n", guest->asked->name, guest->recipe->name, guest->host);
     }
@@ -74,65 +65,32 @@ static int list_guests(bool json, rf_error **err)
     return 0;
 }
 
-struct list_options {
-    bool json;
-};
-
-static const struct rf_option list_known[] = {
-    RF_OPTION_FLAG(struct list_options, json, "json", "print all details as JSON"),
-    {0}};
-
-static int list(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct list_options options = {0};
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    return list_guests(options.json, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_guest_list = {
-    .name = "guest list",
-    .usage = "[--json]",
+    RF_COMMAND("guest list", "[--json]", list_guests),
     .summary = "list the node's guests with their sizes and snapshots",
-    .options = list_known,
     .help = "Guests, snapshots, the network `guests` and the pool `images` have the same names in Cockpit and virsh.\n",
-    .run = list,
+    RF_ONLY_JSON("print all details as JSON"),
+    .access = RF_ACCESS_OPEN,
+    .effects = RF_READS_NODE,
 };
 
 /* virsh does this well (its escape is Ctrl and ]); all that is ours is to know which guests are. */
-static int attach(const char *name, rf_error **err)
+static int attach(struct rf_call *call, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_open(&node, err) < 0)
+    if (rf_guest_require_domain(call->node.model, call->words[0], err) < 0)
         return -1;
-    rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, name, err);
-    if (!domain)
-        return -1;
-    execlp("virsh", "virsh", "--connect", RF_LIBVIRT_URI, "console", name, (char *)NULL);
+    execlp("virsh", "virsh", "--connect", RF_LIBVIRT_URI, "console", call->words[0], (char *)NULL);
     return rf_fail_errno(err, RF_FAILED, errno, "virsh");
 }
 
-static int console(const struct rf_subcommand *self, int argc, char **argv)
-{
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 1)
-        return rf_say_usage(self, "expected one guest");
-    attach(words[0], &error);
-    return rf_say_error(error);
-}
-
 const struct rf_subcommand rf_cmd_guest_console = {
-    .name = "guest console",
-    .usage = "GUEST",
+    RF_COMMAND("guest console", "GUEST", attach),
     .summary = "attach to a guest's serial console",
     .help = "Press Ctrl-] to detach. Guest accounts have no password; to log in, set one first:\n"
             "    sudo virsh set-user-password GUEST ADMIN PASSWORD\n",
-    .run = console,
+    RF_ONE_GUEST,
+    .access = RF_ACCESS_OPEN,
+    .effects = RF_READS_GUEST | RF_CHANGES_GUEST,
 };
 
 static void print_snapshots(const json_t *list)
@@ -148,157 +106,86 @@ static void print_snapshots(const json_t *list)
     }
 }
 
-struct snapshot_options {
-    const char *guest, *name;
-    bool list, delete, json;
+struct options {
+    bool list, delete, discard_newer;
 };
 
-static void warn_of_name(const char *name)
+static int check_snapshot(struct rf_call *call)
 {
-    enum { ID_DIGITS = 3 }; /* QEMU numbers an image's snapshots from 1 */
-    static const char portable[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
-    if (!name[strspn(name, "0123456789")] && strlen(name) <= ID_DIGITS)
-        fprintf(stderr, "warning: QEMU also identifies snapshots by number, which can prevent a rollback to '%s'\n",
-                name);
-    else if (name[strspn(name, portable)])
-        fprintf(
-            stderr,
-            "warning: while a guest runs, QEMU accepts only letters, digits, '-', '.' and '_' in a snapshot's name\n");
+    const struct options *options = call->options;
+    const char *name = call->words[1];
+    if ((options->list && name) || (!name && options->delete))
+        return rf_wrong_words(call);
+    if (name && rf_starts_with(name, RF_SNAPSHOT_PREFIX) && !options->delete)
+        return rf_usage(
+            call, "'%s': this prefix is reserved for automatic snapshots, which the node removes; choose another name",
+            name);
+    call->access = options->list ? RF_ACCESS_OPEN : call->access;
+    return 0;
 }
 
-static int snapshot_guest(const struct snapshot_options *options, rf_error **err)
+static int snapshot(struct rf_call *call, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autofree char *name = NULL;
-    const int opened =
-        options->list ? rf_on_node_open(&node, err) : rf_on_node_claim(&node, options->guest, RF_OP_SNAPSHOT, err);
-    if (opened < 0)
-        return -1;
-    rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
-    const enum rf_action action = options->delete ? RF_DO_DELETE_SNAPSHOT : RF_DO_SNAPSHOT;
-    if (!domain || (!options->list && rf_require(node.model, options->guest, action, err) < 0))
-        return -1;
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    if (options->delete)
-        return rf_snapshot_delete(domain, options->name, err) < 0
-                   ? -1
-                   : rf_ha_publish(node.model, runner, options->guest, err);
-    if (options->list) {
-        rf_autojson json_t *found = rf_snapshot_list(domain, err);
-        if (!options->json)
-            print_snapshots(found);
-        else if (found)
-            rf_print_json(json_incref(found));
-        return found ? 0 : -1;
-    }
-    rf_autopoolshare struct rf_pool_share share = {0};
-    struct rf_step_env env = {0};
-    if ((options->name && rf_snapshot_check_new_name(domain, options->name, err) < 0) ||
-        rf_snapshot_room(&env, node.model, domain, &share, err) < 0)
-        return -1;
-    if (options->name)
-        warn_of_name(options->name);
-    if (rf_snapshot_take(domain, options->name, NULL, &name, err) < 0)
-        return -1;
-    rf_autofree char *message = rf_format("%s: snapshot %s", options->guest, name);
-    rf_guest_result(node.profile, "snapshot", options->guest, message, options->json);
-    return rf_ha_publish(node.model, runner, options->guest, err);
-}
-
-static const struct rf_option snapshot_known[] = {
-    RF_OPTION_FLAG(struct snapshot_options, list, "list", "list the guest's snapshots"),
-    RF_OPTION_FLAG(struct snapshot_options, delete, "delete", "remove the snapshot NAME"),
-    RF_OPTION_FLAG(struct snapshot_options, json, "json", "print the list, or the new snapshot's event, as JSON"),
-    {0}};
-
-static bool snapshot_fits(const struct snapshot_options *options, int count)
-{
+    const struct options *options = call->options;
+    const char *guest = call->words[0], *name = call->words[1];
+    rf_autofree char *warning = NULL;
     if (options->list)
-        return count == 1 && !options->delete;
-    return count == 2 || (count == 1 && !options->delete);
-}
-
-static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct snapshot_options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (!snapshot_fits(&options, count))
-        return rf_say_usage(self, "expected a guest and an optional snapshot name");
-    options.guest = words[0];
-    options.name = count == 2 ? words[1] : NULL;
-    const bool own = options.name && rf_starts_with(options.name, RF_SNAPSHOT_PREFIX);
-    if (own && !options.delete)
-        return rf_say_usage(
-            self, "'%s': this prefix is reserved for automatic snapshots, which the node removes; choose another name",
-            options.name);
-    return snapshot_guest(&options, &error) < 0 ? rf_say_error(error) : RF_OK;
+        return rf_call_print(call, rf_guest_snapshots(call->node.model, guest, err), print_snapshots);
+    if (options->delete)
+        return rf_guest_snapshot_delete(rf_call_runner(call), call->node.model, guest, name, err);
+    rf_autofree char *taken = rf_guest_snapshot(call->node.model, guest, name, &warning, err);
+    if (warning)
+        fprintf(stderr, "warning: %s\n", warning);
+    if (!taken)
+        return -1;
+    rf_autofree char *message = rf_format("%s: snapshot %s", guest, taken);
+    rf_guest_result(call->node.profile, "snapshot", guest, message, call->json);
+    return rf_ha_publish(call->node.model, rf_call_runner(call), guest, err);
 }
 
 const struct rf_subcommand rf_cmd_guest_snapshot = {
-    .name = "guest snapshot",
-    .usage = "[--json] GUEST [NAME] | --list [--json] GUEST | --delete GUEST NAME",
+    RF_COMMAND("guest snapshot", "[--json] GUEST [NAME] | --list [--json] GUEST | --delete GUEST NAME", snapshot),
     .summary = "create, list or remove snapshots of a guest",
-    .options = snapshot_known,
     .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"
             "Snapshots whose names start with " RF_SNAPSHOT_PREFIX
             " are taken automatically before a change; the last three are kept for 30 days.\n",
+    RF_OPTIONS(RF_FLAG(list, "list", "list the guest's snapshots", .query = true, .effects = RF_READS_NODE),
+               RF_FLAG(delete, "delete", "remove the snapshot NAME", .effects = RF_DESTROYS_DATA),
+               RF_OPTION_JSON("print the list, or the new snapshot's event, as JSON")),
+    .words = {1, 2, "expected a guest and an optional snapshot name"},
+    .check = check_snapshot,
+    RF_CLAIM(RF_OP_SNAPSHOT),
+    .effects = RF_CHANGES_GUEST,
     .outlives_session = true,
-    .run = snapshot,
 };
 
-struct rollback_options {
-    bool json, discard_newer;
-};
-
-static int bring_back(const char *guest, const char *name, const struct rollback_options *options, rf_error **err)
+static int bring_back(struct rf_call *call, rf_error **err)
 {
-    const struct rf_rollback_request request = {name, AGENT_SECONDS, options->discard_newer};
-    rf_autoonnode struct rf_on_node node = {0};
+    const struct options *options = call->options;
+    const char *guest = call->words[0];
+    const struct rf_rollback_request request = {call->words[1], AGENT_SECONDS, options->discard_newer};
     rf_autofree char *back = NULL, *words = NULL;
-    if (rf_on_node_claim(&node, guest, RF_OP_ROLLBACK, err) < 0)
-        return -1;
-    if (rf_guest_rollback_undoable(node.model, guest, &request, &back, &words, err) < 0)
+    if (rf_guest_rollback_undoable(call->node.model, guest, &request, &back, &words, err) < 0)
         return -1;
     rf_autofree char *message = rf_format("%s was rolled back to snapshot %s\n%s", guest, back, words);
     if (message[strlen(message) - 1] == '\n')
         message[strlen(message) - 1] = '\0';
-    rf_guest_result(node.profile, "rollback", guest, message, options->json);
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    return rf_ha_publish(node.model, runner, guest, err);
-}
-
-static const struct rf_option rollback_known[] = {
-    RF_OPTION_FLAG(struct rollback_options, discard_newer, RF_DISCARD_NEWER,
-                   "go on if the present state cannot be saved"),
-    RF_OPTION_FLAG(struct rollback_options, json, "json", "print the result as a JSON event"),
-    {0}};
-
-static int rollback(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct rollback_options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count < 1 || count > 2)
-        return rf_say_usage(self, "expected one guest");
-    return bring_back(words[0], count == 2 ? words[1] : NULL, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+    rf_guest_result(call->node.profile, "rollback", guest, message, call->json);
+    return rf_ha_publish(call->node.model, rf_call_runner(call), guest, err);
 }
 
 const struct rf_subcommand rf_cmd_guest_rollback = {
-    .name = "guest rollback",
-    .usage = "GUEST [SNAPSHOT] [--discard-newer] [--json]",
+    RF_COMMAND("guest rollback", "GUEST [SNAPSHOT] [--discard-newer] [--json]", bring_back),
     .summary = "roll a guest back to a snapshot (default: the newest)",
-    .options = rollback_known,
     .help = "Undoes all changes in the guest since the snapshot. The present state is first saved as a snapshot "
             "named\n" RF_SNAPSHOT_PREFIX "TIME-rollback, which is kept for 30 days and is never the default.\n"
             "A running guest's clock is set from the node.\n"
             "'richtfest apply --node' then reconfigures the guest and, if it is a domain member, enrols it again.\n",
+    RF_OPTIONS(RF_FLAG(discard_newer, RF_DISCARD_NEWER, "go on if the present state cannot be saved",
+                       .effects = RF_DESTROYS_DATA),
+               RF_OPTION_JSON("print the result as a JSON event")),
+    .words = {1, 2, "expected one guest"},
+    RF_CLAIM(RF_OP_ROLLBACK),
+    .effects = RF_CHANGES_GUEST | RF_CHANGES_POWER,
     .outlives_session = true,
-    .run = rollback,
 };

@@ -3,11 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/installed.h"
 #include "base/core/memory.h"
-#include "base/core/paths.h"
-#include "base/core/units.h"
-#include "installer/cli/node/guest_result.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "postinstall/guest/kept.h"
 #include "postinstall/import/appliance.h"
 #include "postinstall/libvirt/snapshot_disks.h"
@@ -18,20 +14,11 @@
 
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 struct options {
-    bool replace, discard_newer, eject, json;
+    bool replace, discard_newer, eject;
     struct rf_install_media media;
 };
-
-static const struct rf_node_guest *find_guest(const rf_node_model *model, const char *name, rf_error **err)
-{
-    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    if (!guest)
-        rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; add it to the profile first", name);
-    return guest;
-}
 
 static void tell_proxmox(const struct rf_node_guest *guest, const struct rf_pve_config *config)
 {
@@ -71,10 +58,9 @@ static void tell_hardware(const struct rf_node_guest *guest, const char *const *
 }
 
 /* If the export has no date, any copy may be newer. */
-static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, const char *source, bool discard_newer,
-                       rf_error **err)
+static int check_newer(struct rf_step_env *env, const struct rf_node_guest *guest, const char *source,
+                       bool discard_newer, rf_error **err)
 {
-    rf_autoevents rf_events *events = rf_events_new(NULL);
     const struct rf_lineage exported = rf_lineage_of_export(guest, source);
     const struct rf_version version = {exported.exported, exported.fork.epoch, exported.fork.term};
     struct stat file = {0};
@@ -82,8 +68,7 @@ static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, con
     const struct rf_supersession supersession = {
         "the import",      *exported.id ? exported.id : NULL, version, discard_newer, file.st_mtime, source,
         .scheduled = false};
-    rf_events_add(events, rf_sink_console(STDERR_FILENO));
-    return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
+    return rf_guest_may_supersede(env, guest, &supersession, err);
 }
 
 static void warn_of_repeated_files(const char *const *files)
@@ -116,17 +101,16 @@ static void warn_of_snapshots(const struct rf_node_guest *guest, const char *con
         fprintf(stderr, "warning: these snapshots were not imported, and exist only in the kept files: %s\n", names);
 }
 
-static int import_guest(const char *name, const char *const *files, const struct options *options, rf_error **err)
+static int import_guest(struct rf_call *call, rf_error **err)
 {
+    const struct options *options = call->options;
+    const char *name = call->words[0];
+    const char *const *files = (const char *const *)call->words + 1;
     rf_autofree char *kept = NULL;
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_on_node_claim(&node, name, RF_OP_IMPORT, err) < 0)
+    const struct rf_node_guest *guest = rf_find_guest(call->node.model, name, RF_HINT_ADD, err);
+    if (!guest || check_newer(rf_call_env(call), guest, files[0], options->discard_newer, err) < 0)
         return -1;
-    const struct rf_node_guest *guest = find_guest(node.model, name, err);
-    if (!guest || check_newer(runner, guest, files[0], options->discard_newer, err) < 0)
-        return -1;
-    if (rf_guest_import(runner, guest, files, options->replace ? &kept : NULL, err) < 0)
+    if (rf_guest_import(rf_call_runner(call), guest, files, options->replace ? &kept : NULL, err) < 0)
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", name, kept) : -1;
     if (kept)
         printf("the previous disk is kept as %s; remove it when you no longer need it\n", kept);
@@ -148,36 +132,23 @@ static int import_guest(const char *name, const char *const *files, const struct
     return 0;
 }
 
-static int import(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 2)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a guest and an image");
-    rf_events *events = options.json ? rf_guest_events_begin() : NULL;
-    import_guest(words[0], (const char *const *)words + 1, &options, &error);
-    return rf_guest_events_end(events, error);
-}
-
 /* 1 if the guest has no system yet and `locked` is false. Changing an ISO takes no lock, because a run that waits for
  * the guest's installation holds it. */
-static int change_medium(const char *name, const struct rf_install_media *media, bool locked, rf_error **err)
+static int change_medium(struct rf_call *call, const struct rf_install_media *media, bool locked, rf_error **err)
 {
-    const char *iso = media->iso;
+    const char *name = call->words[0], *iso = media->iso;
     rf_autosecret char *password = NULL;
     rf_autoonnode struct rf_on_node node = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
     if ((locked ? rf_on_node_claim(&node, name, RF_OP_IMPORT, err) : rf_on_node_open(&node, err)) < 0)
         return -1;
-    const struct rf_node_guest *guest = find_guest(node.model, name, err);
+    const struct rf_node_guest *guest = rf_find_guest(node.model, name, RF_HINT_ADD, err);
     if (!guest)
         return -1;
     const bool first = iso && !rf_guest_settled(guest);
     if (first && !locked)
         return 1;
-    if ((iso ? rf_guest_insert_media(runner, guest, media, &password, err) : rf_guest_eject_media(guest, err)) < 0)
+    if ((iso ? rf_guest_insert_media(rf_call_runner(call), guest, media, &password, err)
+             : rf_guest_eject_media(guest, err)) < 0)
         return -1;
     printf(iso ? "inserted the ISO into %s\n" : "the CD drive of %s is empty\n", name);
     if (password)
@@ -188,58 +159,49 @@ static int change_medium(const char *name, const struct rf_install_media *media,
     return 0;
 }
 
-static int cdrom(const struct rf_subcommand *self, int argc, char **argv)
+static int cdrom(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != (options.eject ? 1 : 2))
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a guest, and either an ISO or --eject");
-    const bool extras = options.media.answers || options.media.drivers;
-    if (options.eject && extras)
-        return rf_say_usage(self, "--eject removes all CDs, and takes no other option");
-    options.media.iso = options.eject ? NULL : words[1];
-    int result = change_medium(words[0], &options.media, extras, &error);
-    if (result > 0)
-        result = change_medium(words[0], &options.media, true, &error);
-    return result < 0 ? rf_say_error(error) : RF_OK;
+    struct options *options = call->options;
+    const bool extras = options->media.answers || options->media.drivers;
+    if (call->count != (options->eject ? 1 : 2))
+        return rf_wrong_words(call);
+    if (options->eject && extras)
+        return rf_usage(call, "--eject removes all CDs, and takes no other option");
+    options->media.iso = call->words[1];
+    const int result = change_medium(call, &options->media, extras, err);
+    return result > 0 ? change_medium(call, &options->media, true, err) : result;
 }
 
-static const struct rf_option import_options[] = {
-    RF_OPTION_FLAG(struct options, replace, "replace-its-disk",
-                   "replace the guest's existing disks, keeping the old ones as files"),
-    RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
-                   "go on although a copy or an unfinished live restore may have newer data"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
-    {0}};
-static const struct rf_option cdrom_options[] = {
-    RF_OPTION_FLAG(struct options, eject, "eject", "eject all CDs and delete the node's copies"),
-    RF_OPTION_ONCE(struct options, media.answers, "answers", "PATH",
-                   "add a CD with Windows' answer file, or with a directory's files; only for blank disks"),
-    RF_OPTION_ONCE(struct options, media.drivers, "drivers", "ISO", "add a second ISO, such as one with drivers"),
-    {0}};
-
 const struct rf_subcommand rf_cmd_guest_import = {
-    .name = "guest import",
-    .usage = "GUEST FILE... [--replace-its-disk] [--discard-newer] [--json]",
+    RF_COMMAND("guest import", "GUEST FILE... [--replace-its-disk] [--discard-newer] [--json]", import_guest),
     .summary = "import an OVA, a vzdump backup or disk images for a guest in the profile",
-    .options = import_options,
     .help = "FILE is one OVA, OVF or vzdump backup of Proxmox VE, or one VMDK, VHDX, VHD, VDI, qcow2 or raw image per\n"
             "disk, boot disk first.\n"
             "Use the recipe 'custom' for a VM from another hypervisor, and the original recipe for an export. Shut\n"
             "the guest down before replacing its disks; its snapshots, UEFI variables and TPM state are removed.\n",
+    RF_OPTIONS(RF_FLAG(replace, "replace-its-disk", "replace the guest's existing disks, keeping the old ones as files",
+                       .effects = RF_DESTROYS_DATA),
+               RF_FLAG(discard_newer, RF_DISCARD_NEWER,
+                       "go on although a copy or an unfinished live restore may have newer data",
+                       .effects = RF_DESTROYS_DATA),
+               RF_OPTION_EVENTS),
+    .words = {2, RF_MANY, "expected a guest and an image"},
+    RF_CLAIM(RF_OP_IMPORT),
+    .output = RF_OUTPUT_WRAPPED,
+    .effects = RF_USES_FILES | RF_CHANGES_GUEST,
     .outlives_session = true,
-    .run = import,
 };
 
 const struct rf_subcommand rf_cmd_guest_cdrom = {
-    .name = "guest cdrom",
-    .usage = "GUEST (ISO [--answers PATH] [--drivers ISO] | --eject)",
+    RF_COMMAND("guest cdrom", "GUEST (ISO [--answers PATH] [--drivers ISO] | --eject)", cdrom),
     .summary = "insert an ISO into a guest's CD drive, or eject it",
-    .options = cdrom_options,
     .help = "For guests of the recipe 'custom', also while they run. The ISO is copied. A guest without a system gets\n"
             "an empty disk, and boots from the ISO until a system is installed.\n",
+    RF_OPTIONS(RF_FLAG(eject, "eject", "eject all CDs and delete the node's copies"),
+               RF_ONCE(media.answers, "answers", "PATH",
+                       "add a CD with Windows' answer file, or with a directory's files; only for blank disks"),
+               RF_ONCE(media.drivers, "drivers", "ISO", "add a second ISO, such as one with drivers")),
+    .words = {1, 2, "expected a guest, and either an ISO or --eject"},
+    .effects = RF_USES_FILES | RF_CHANGES_GUEST,
     .outlives_session = true,
-    .run = cdrom,
 };

@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest load. */
-#include "base/core/memory.h"
 #include "base/core/units.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "postinstall/monitor/load.h"
 
 struct options {
-    bool history, json;
+    bool history;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, history, "history", "print the three-minute averages of the last day instead"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the measurements as a JSON array"),
-    {0}};
 
 static void print_row(const char *when, const char *name, const json_t *load)
 {
@@ -53,19 +46,13 @@ static json_t *measure(const rf_node_model *model, rf_error **err)
     return after ? json_pack("[o]", rf_load_point(before, after)) : NULL;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    if (rf_on_node_look(&node, &error) < 0)
-        return rf_say_error(error);
-    rf_autojson json_t *points = options.history ? rf_load_history(node.model) : measure(node.model, &error);
+    const struct options *options = call->options;
+    rf_autojson json_t *points = options->history ? rf_load_history(call->node.model) : measure(call->node.model, err);
     if (!points)
-        return rf_say_error(error);
-    if (!options.json) {
+        return -1;
+    if (!call->json) {
         print_table(points);
         return RF_OK;
     }
@@ -75,10 +62,11 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 }
 
 const struct rf_subcommand rf_cmd_load = {
-    .name = "load",
-    .usage = "[--history] [--json]",
+    RF_COMMAND("load", "[--history] [--json]", run),
     .summary = "show the CPU, memory, disk and network load of the node and its guests",
-    .options = known,
     .help = "Measures for one second. A guest's memory is what it occupies on the node. A reboot clears the history.\n",
-    .run = run,
+    RF_OPTIONS(RF_FLAG(history, "history", "print the three-minute averages of the last day instead"),
+               RF_OPTION_JSON("print the measurements as a JSON array")),
+    .access = RF_ACCESS_LOOK,
+    .effects = RF_READS_NODE,
 };

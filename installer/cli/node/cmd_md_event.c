@@ -2,9 +2,7 @@
 /* richtfest md-event EVENT ARRAY [COMPONENT]: what mdadm's monitor runs (mdadm.conf(5), PROGRAM). */
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
-#include "installer/run/session.h"
+#include "installer/cli/frame.h"
 #include "installer/status/md_event.h"
 #include "installer/status/md_news.h"
 #include "postinstall/model/location.h"
@@ -36,38 +34,35 @@ static unsigned lacking(const char *array)
 }
 
 /* A session of its own, with a spool of its own: a run may be under way, and its reporter must not be disturbed. */
-static void report(const rf_profile *profile, const struct rf_md_news *news)
+static void report(struct rf_call *call, const rf_profile *profile, const struct rf_md_news *news)
 {
     rf_autofree char *step = NULL, *title = NULL, *message = NULL;
     struct rf_event event;
     if (!rf_md_event(news, &event, &step, &title, &message))
         return;
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_JSON, RF_STATE_EVENTS, profile->node.id);
-    rf_events_add(session.events, rf_sink_md_news(RF_STATE_MD_NEWS, news->event));
-    rf_session_report(&session, profile->node.id, profile->report.url, RF_STATE_SPOOL_MD);
-    rf_emit(session.events, &event);
-    rf_session_end(&session, NULL, "the mdadm event was reported");
+    call->audience = RF_AUDIENCE_JSON;
+    rf_events *events = rf_call_report(call, profile, RF_STATE_SPOOL_MD)->events;
+    rf_events_add(events, rf_sink_md_news(RF_STATE_MD_NEWS, news->event));
+    rf_emit(events, &event);
+    rf_call_end(call, NULL, "the mdadm event was reported");
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    if (argc < 3 || argc > 4)
-        return rf_say_usage(self, "expected an event, an array and an optional component");
     rf_autoprofile rf_profile *profile = NULL;
     rf_autoproblems rf_problems others = {0}; /* a disk that fails is reported whatever is wrong with guests */
-    rf_error *error = NULL;
     /* Before anything that can fail or wait: a rebuild may have finished. `status` reports a mask that stays. */
     if (rf_node_check(NULL) == 0)
         rf_grub_masks_update("", NULL);
-    if (rf_node_profile(&profile, &others, &error) < 0)
-        return rf_say_error(error);
-    rf_autofree char *array = array_name(argv[2]), *component = argc > 3 ? rf_md_component("", argv[3]) : NULL;
+    if (rf_node_profile(&profile, &others, err) < 0)
+        return -1;
+    rf_autofree char *array = array_name(call->words[1]),
+                     *component = call->words[2] ? rf_md_component("", call->words[2]) : NULL;
     const bool pooled = rf_starts_with(array, RF_POOL_ARRAY_PREFIX);
     const struct rf_pool *pool = pooled ? rf_profile_pool(profile, array + strlen(RF_POOL_ARRAY_PREFIX)) : NULL;
     if (pool && rf_pool_available("", pool->name))
         rf_pool_record(pool, NULL); /* the next run tries again */
-    const struct rf_md_news news = {.event = argv[1],
+    const struct rf_md_news news = {.event = call->words[0],
                                     .array = array,
                                     .component = component,
                                     .missing = pooled ? 0 : profile->storage.missing,
@@ -75,14 +70,14 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
                                     .gone = rf_md_news_gone(RF_STATE_MD_NEWS, array),
                                     .compared = was_compared(array)};
     if (rf_md_event_holds("", &news, APPEAR_SECONDS))
-        report(profile, &news);
+        report(call, profile, &news);
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_md_event = {
-    .name = "md-event",
-    .usage = "EVENT ARRAY [COMPONENT]",
+    RF_HIDDEN_COMMAND("md-event", "EVENT ARRAY [COMPONENT]", run),
     .summary = "report an event from mdadm's monitor",
-    .hidden = true,
-    .run = run,
+    .words = {2, 3, "expected an event, an array and an optional component"},
+    .effects = RF_CHANGES_NODE | RF_SENDS_MESSAGES,
+    .verbatim = true,
 };

@@ -3,26 +3,16 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
-
-struct options {
-    bool json;
-};
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "print the profile's path and text as JSON"),
-    {0}};
+#include "installer/cli/frame.h"
 
 /* The profile is not parsed, so that an invalid one can be fetched and repaired. */
-static int show(bool as_json, rf_error **err)
+static int show(struct rf_call *call, rf_error **err)
 {
     rf_autosecret char *text = NULL;
     size_t size;
-    if (rf_node_check(err) < 0 || rf_read_file(RF_STATE_PROFILE, RF_PROFILE_MAX, &text, &size, err) < 0)
+    if (rf_read_file(RF_STATE_PROFILE, RF_PROFILE_MAX, &text, &size, err) < 0)
         return -1;
-    if (!as_json) {
+    if (!call->json) {
         fwrite(text, 1, size, stdout);
         return 0;
     }
@@ -33,20 +23,12 @@ static int show(bool as_json, rf_error **err)
     return 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    return show(options.json, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_profile_show = {
-    .name = "profile show",
-    .usage = "[--json]",
+    RF_COMMAND("profile show", "[--json]", show),
     .summary = "print the node's stored profile",
-    .options = known,
     .help = "URLs in the profile may contain tokens.\n",
-    .run = run,
+    RF_ONLY_JSON("print the profile's path and text as JSON"),
+    .access = RF_ACCESS_NODE,
+    .effects = RF_READS_NODE | RF_REVEALS_SECRETS,
+    .unaudited = true,
 };

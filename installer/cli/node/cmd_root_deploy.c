@@ -8,29 +8,19 @@
 #include "installer/boot/medium_mount.h"
 #include "installer/boot/medium_trust.h"
 #include "installer/boot/pool_support.h"
+#include "installer/cli/frame.h"
 #include "installer/cli/root_command.h"
-#include "installer/cli/subcommand.h"
 #include "installer/deploy/deploy.h"
 #include "installer/engine/engine.h"
-#include "installer/engine/on_node.h"
 #include "installer/run/cmdline.h"
-#include "installer/run/session.h"
 #include "installer/system/trust.h"
 
 #include <string.h>
 
 struct options {
     const char *medium, *profile;
-    bool again, allow_older, json;
+    bool again, allow_older;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, profile, "profile", "FILE",
-                   "repair the unbootable node of this profile from the ISO's shell"),
-    RF_OPTION_FLAG(struct options, again, "again", "deploy even if a boot environment from this medium exists"),
-    RF_OPTION_FLAG(struct options, allow_older, "allow-older", "with `updates.signers`, accept a signed but older ISO"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
-    {0}};
 
 /* The newest root that was unpacked from that payload; NULL: none. */
 static const struct rf_root *same_payload(const rf_roots *roots, const char *digest)
@@ -96,25 +86,24 @@ static int deploy_root(struct rf_session *session, struct rf_root_command *comma
     return walk(session, deploy, written, err);
 }
 
-static int deploy_and_report(const struct options *options, struct rf_root_command *command, const char *medium_dir,
+static int deploy_and_report(struct rf_call *call, struct rf_root_command *command, const char *medium_dir,
                              unsigned number, bool written)
 {
     rf_autoerror rf_error *error = NULL;
-    rf_autosession struct rf_session session;
+    const struct options *options = call->options;
     const rf_profile *profile = command->profile;
     const bool live = options->profile != NULL;
-    rf_session_open(&session, options->json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL,
-                    live ? RF_RUN_DIR "/events.jsonl" : RF_STATE_EVENTS, profile->node.id);
-    rf_session_report(&session, profile->node.id, profile->report.url, live ? NULL : RF_STATE_DIR "/report-root.spool");
-    rf_emit_message(session.events, RF_STARTED,
+    struct rf_session *session =
+        rf_call_session(call, live ? RF_RUN_DIR "/events.jsonl" : RF_STATE_EVENTS, profile->node.id);
+    rf_session_report(session, profile->node.id, profile->report.url, live ? NULL : RF_STATE_DIR "/report-root.spool");
+    rf_emit_message(session->events, RF_STARTED,
                     "Richtfest %s: deploying boot environment %u next to boot environment %u on node %s", RF_VERSION,
                     number, command->roots->running, profile->node.id);
     rf_autofree char *said = rf_format(
         "boot environment %u boots next, with boot counting; run 'sudo richtfest reboot' when convenient", number);
-    deploy_root(&session, command, medium_dir, number, written, &error);
+    deploy_root(session, command, medium_dir, number, written, &error);
     rf_lock_release(&command->lock);
-    rf_session_end(&session, error, said);
-    return (int)rf_error_code(error);
+    return rf_call_end(call, error, said);
 }
 
 /* Else the images that the medium has for guests would be copied onto the system's array, and lie there unseen as soon as their volume is mounted. */
@@ -131,13 +120,15 @@ static int need_volumes(rf_error **err)
         "whether it is locked (`richtfest unlock`), or `systemctl status var-lib-libvirt-images.mount` for the cause");
 }
 
-static int deploy(const struct options *options, rf_error **err)
+static int deploy(struct rf_call *call, rf_error **err)
 {
+    struct options *options = call->options;
     rf_autorootcommand struct rf_root_command command = {0};
     rf_autofree char *medium_dir = NULL;
     unsigned number = 0;
     bool written = false;
     const char *what = "richtfest root deploy";
+    options->medium = call->words[0];
     if (!options->profile && need_volumes(err) < 0)
         return -1;
     const int opened = options->profile ? rf_root_command_open_live(&command, options->profile, what, err)
@@ -158,33 +149,16 @@ static int deploy(const struct options *options, rf_error **err)
         choose_number(options, medium_dir, command.roots, &number, &written, err) < 0)
         return -1;
     if (number)
-        return deploy_and_report(options, &command, medium_dir, number, written);
+        return deploy_and_report(call, &command, medium_dir, number, written);
     printf(
         "boot environment %u is from this medium and is already the default; nothing to do (use --again to redeploy)\n",
         command.roots->choice.root);
     return RF_OK;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 1)
-        return rf_say_usage(self, "expected one installation medium: an ISO file, a drive or a mount point");
-    options.medium = words[0];
-    const int outcome = deploy(&options, &error);
-    return outcome < 0 ? rf_say_error(error) : outcome;
-}
-
 const struct rf_subcommand rf_cmd_root_deploy = {
-    .name = "root deploy",
-    .usage = "MEDIUM [--profile FILE] [--again] [--allow-older] [--json]",
+    RF_COMMAND("root deploy", "MEDIUM [--profile FILE] [--again] [--allow-older] [--json]", deploy),
     .summary = "upgrade the node by deploying an ISO as a new boot environment",
-    .options = known,
     .help = "MEDIUM is a Richtfest ISO file, a drive (/dev/sr0) or a mounted ISO.\n"
             "The node keeps running until you reboot it. If the new boot environment is not healthy within three "
             "boots, the\n"
@@ -192,6 +166,11 @@ const struct rf_subcommand rf_cmd_root_deploy = {
             "installed packages are not carried over.\n"
             "If no boot environment starts: boot the ISO, choose its shell, download the profile (curl), and run\n"
             "'richtfest root deploy " RF_MEDIUM_DIR " --profile FILE --again'.\n",
+    RF_OPTIONS(RF_TEXT(profile, "profile", "FILE", "repair the unbootable node of this profile from the ISO's shell"),
+               RF_FLAG(again, "again", "deploy even if a boot environment from this medium exists"),
+               RF_FLAG(allow_older, "allow-older", "with `updates.signers`, accept a signed but older ISO"),
+               RF_OPTION_JSON("print events as JSON lines on standard output")),
+    .words = {1, 1, "expected one installation medium: an ISO file, a drive or a mount point"},
+    .effects = RF_USES_FILES | RF_GIVES_ROOT | RF_CHANGES_NODE,
     .outlives_session = true,
-    .run = run,
 };

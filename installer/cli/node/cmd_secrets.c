@@ -3,9 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/status/go_live.h"
 #include "postinstall/secrets/handed_over.h"
 #include "raid/inventory/inventory.h"
@@ -19,14 +17,6 @@ enum { AGE_MAX = 1 << 20 };
 /* What the header of the encrypted array keeps (raid/volume/key.h) has no file. */
 #define STORAGE "storage/"
 #define RECOVERY STORAGE "data"
-
-struct options {
-    bool json;
-};
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "print every matching entry as JSON, still encrypted"),
-    {0}};
 
 /* The sealed recovery key "storage/ARRAY" or "storage/pool-NAME.N"; NULL if there is none. The caller frees it. */
 static char *recovery_key(const char *name)
@@ -122,34 +112,24 @@ static int print_json(const json_t *names, rf_error **err)
     return 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    char **words;
-    struct options options = {0};
-    int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    const char *wanted = count ? words[0] : NULL;
-    rf_error *error = NULL;
-    if (count > 1)
-        return rf_say_usage(self, "expected at most one guest or admin");
+    const char *wanted = call->words[0];
     /* in a live system, too: a node that does not start may need it to be repaired */
     rf_autojson json_t *recovery = recovery_names(wanted);
-    if (!json_array_size(recovery) && rf_node_check(&error) < 0)
-        return rf_say_error(error);
+    if (!json_array_size(recovery) && rf_node_check(err) < 0)
+        return -1;
     rf_autojson json_t *names = rf_handed_over("", wanted);
     json_array_extend(names, recovery);
     if (json_array_size(recovery) && wanted && strcmp(wanted, RECOVERY) == 0)
         rf_go_live_done(RF_GO_LIVE_RECOVERY_KEY);
-    if (options.json && json_array_size(names))
-        return print_json(names, &error) < 0 ? rf_say_error(error) : RF_OK;
-    return print(names, wanted, &error) < 0 ? rf_say_error(error) : RF_OK;
+    if (call->json && json_array_size(names))
+        return print_json(names, err);
+    return print(names, wanted, err);
 }
 
 const struct rf_subcommand rf_cmd_secrets_show = {
-    .name = "secrets show",
-    .options = known,
-    .usage = "[--json] [GUEST | GUEST.LATER | admins/ADMIN | storage/ARRAY]",
+    RF_COMMAND("secrets show", "[--json] [GUEST | GUEST.LATER | admins/ADMIN | storage/ARRAY]", run),
     .summary = "print the node's generated passwords, encrypted to the admins' SSH keys",
     .help =
         "Decrypt one entry on the machine that has your private key:\n"
@@ -159,5 +139,7 @@ const struct rf_subcommand rf_cmd_secrets_show = {
         "'storage/data' is the recovery key of the encrypted array (see 'richtfest unlock'), and\n"
         "'storage/pool-NAME' that of a pool.\n"
         "The node cannot decrypt the entries, because it holds no admin's private key.\n",
-    .run = run,
+    RF_ONLY_JSON("print every matching entry as JSON, still encrypted"),
+    .words = {0, 1, "expected at most one guest or admin"},
+    .effects = RF_REVEALS_SECRETS,
 };

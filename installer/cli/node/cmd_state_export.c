@@ -4,8 +4,7 @@
 #include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/run/audit.h"
 #include "installer/status/go_live.h"
 #include "installer/system/identity.h"
@@ -14,9 +13,8 @@
 
 #include <string.h>
 
-static int seal(const struct rf_on_node *node, char **ret_armored, rf_error **err)
+static int seal(rf_runner *runner, const struct rf_on_node *node, char **ret_armored, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autosecret char *text = NULL;
     if ((node->profile->backup.repository && rf_backup_keys_ensure(runner, node->model, err) < 0) ||
         rf_identity_read(RF_STATE_DIR, node->profile, &text, err) < 0)
@@ -25,22 +23,22 @@ static int seal(const struct rf_on_node *node, char **ret_armored, rf_error **er
     return rf_handover_encrypt(runner, node->model, recipients, text, ret_armored, err);
 }
 
-static int export(const char *file, rf_error **err)
+static int export(struct rf_call *call, rf_error **err)
 {
+    const char *file = call->words[0];
     rf_autofree char *armored = NULL;
-    rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_open(&node, err) < 0 || seal(&node, &armored, err) < 0 ||
+    if (seal(rf_call_runner(call), &call->node, &armored, err) < 0 ||
         (file && rf_write_file(file, armored, strlen(armored), 0600, err) < 0))
         return -1;
     rf_audit("state-export", "exported the node's identity");
     if (!file && (fputs(armored, stdout) < 0 || fflush(stdout) != 0))
         return rf_fail(err, RF_FAILED, "cannot write all output to standard output");
     rf_go_live_done(RF_GO_LIVE_EXPORT);
-    if (node.profile->backup.repository) {
+    if (call->node.profile->backup.repository) {
         fputs("richtfest: exported the node's identity and the keys of its backup repository, encrypted to the admins' "
               "SSH keys. Store the export off this node\n",
               stderr);
-        return rf_backup_key_mark_exported(node.model, err);
+        return rf_backup_key_mark_exported(call->node.model, err);
     }
     fputs("richtfest: exported host keys, machine-id, certificate authority, VPN keys and profile, encrypted to the "
           "admins' SSH keys. Store the export off this node. Guests are not included; use 'richtfest guest export'\n",
@@ -48,21 +46,8 @@ static int export(const char *file, rf_error **err)
     return 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    char **words;
-    int count = rf_read_options(self, argc, argv, NULL, &words);
-    rf_error *error = NULL;
-    if (count < 0)
-        return RF_USAGE;
-    if (count > 1)
-        return rf_say_usage(self, "expected at most one file (default: standard output)");
-    return export(count ? words[0] : NULL, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_state_export = {
-    .name = "state export",
-    .usage = "[FILE]",
+    RF_COMMAND("state export", "[FILE]", export),
     .summary = "back up the node's identity, encrypted to the admins' SSH keys",
     .help =
         "If the node loses all its disks, this backup gives its replacement the same host keys, certificate authority\n"
@@ -71,5 +56,7 @@ const struct rf_subcommand rf_cmd_state_export = {
         "    ssh NODE sudo richtfest state export >node.state.age\n"
         "The backup contains no guests. With `backup` in the profile, it contains the keys of their repository.\n"
         "Every export is logged. With `access.passwordless_export: false`, sudo asks for the password.\n",
-    .run = run,
+    .words = {0, 1, "expected at most one file (default: standard output)"},
+    .access = RF_ACCESS_OPEN,
+    .effects = RF_REVEALS_SECRETS | RF_USES_FILES,
 };

@@ -3,13 +3,12 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/boot/root_change.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/cli/watch.h"
 #include "installer/deploy/join.h"
 #include "installer/engine/encryption.h"
 #include "installer/engine/health_problems.h"
 #include "installer/engine/health_report.h"
-#include "installer/engine/on_node.h"
 #include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
 #include "installer/status/go_live.h"
@@ -80,29 +79,17 @@ static json_t *ask(const rf_profile *profile, bool recorded, rf_error **err)
     return status;
 }
 
-static json_t *ask_cluster(const rf_profile *profile, bool recorded, rf_error **err)
+static json_t *ask_cluster(rf_runner *runner, const rf_profile *profile, bool recorded, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     rf_autojson json_t *own = cluster ? ask(profile, recorded, err) : NULL;
     return own ? rf_cluster_status(profile, cluster, runner, own) : NULL;
 }
 
-static int show(const rf_profile *profile, bool as_json, bool cluster, bool recorded, rf_error **err)
+static void print_cluster(const json_t *status)
 {
-    rf_autojson json_t *status = cluster ? ask_cluster(profile, recorded, err) : ask(profile, recorded, err);
-    if (!status)
-        return -1;
-    if (as_json) {
-        rf_autofree char *text = rf_json_text(status);
-        fputs(text, stdout);
-    } else if (cluster) {
-        rf_autofree char *text = rf_cluster_status_text(status);
-        fputs(text, stdout);
-    } else {
-        print_text(status);
-    }
-    return rf_json_true(status, "healthy") ? RF_OK : RF_FAILED;
+    rf_autofree char *text = rf_cluster_status_text(status);
+    fputs(text, stdout);
 }
 
 static json_t *ask_again(void *profile, rf_error **err)
@@ -132,60 +119,53 @@ static int watch(rf_profile *profile, rf_error **err)
 }
 
 struct options {
-    bool json, watch, cluster, recorded;
+    bool watch, cluster, recorded;
 };
 
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
-    RF_OPTION_FLAG(struct options, watch, "watch", "refresh every few seconds until interrupted"),
-    RF_OPTION_FLAG(struct options, cluster, "cluster", "show all nodes and guests of the cluster"),
-    RF_OPTION_FLAG(struct options, recorded, "recorded",
-                   "use the guests' last probe results instead of running the probes"),
-    {0}};
-
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int check(struct rf_call *call)
 {
-    struct options options = {.cluster = self == &rf_cmd_cluster_status};
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    if (options.json && options.watch)
-        return rf_say_usage(self, "--json and --watch are mutually exclusive");
-    if (options.cluster && options.watch)
-        return rf_say_usage(self, "--cluster and --watch are mutually exclusive");
-    if (options.recorded && options.watch)
-        return rf_say_usage(self, "--recorded and --watch are mutually exclusive");
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_error *error = NULL;
-    if (rf_on_node_look(&node, &error) < 0)
-        return rf_say_error(error);
-    int outcome = options.watch ? watch(node.profile, &error)
-                                : show(node.profile, options.json, options.cluster, options.recorded, &error);
-    return outcome < 0 ? rf_say_error(error) : outcome;
+    const struct options *options = call->options;
+    const char *other = call->json ? "json" : options->cluster ? "cluster" : options->recorded ? "recorded" : NULL;
+    return other && options->watch ? rf_usage(call, "--%s and --watch are mutually exclusive", other) : 0;
+}
+
+static int run(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    rf_profile *profile = call->node.profile;
+    if (options->watch)
+        return watch(profile, err);
+    rf_autojson json_t *status = options->cluster ? ask_cluster(rf_call_runner(call), profile, options->recorded, err)
+                                                  : ask(profile, options->recorded, err);
+    if (rf_call_print(call, json_incref(status), options->cluster ? print_cluster : print_text) < 0)
+        return -1;
+    return rf_json_true(status, "healthy") ? RF_OK : RF_FAILED;
 }
 
 const struct rf_subcommand rf_cmd_status = {
-    .name = "status",
-    .usage = "[--cluster] [--recorded] [--json] | --watch",
+    RF_COMMAND("status", "[--cluster] [--recorded] [--json] | --watch", run),
     .summary = "show the health of the node, its disks, arrays and guests",
-    .options = known,
     .help = "Runs all checks now. Requires root, because only root can read the profile.\n"
             "Login checks can take up to three minutes each in a slow guest.\n"
             "With --recorded, a guest that has had no check for ten minutes does not count as healthy.\n"
             "Exit status 0: the node is healthy, possibly with warnings.\n"
             "Exit status 2: this machine is not a node.\n"
             "Exit status 3: something is unhealthy.\n",
-    .run = run,
+    RF_OPTIONS(RF_OPTION_JSON("print all details as JSON"),
+               RF_FLAG(watch, "watch", "refresh every few seconds until interrupted"),
+               RF_FLAG(cluster, "cluster", "show all nodes and guests of the cluster"),
+               RF_FLAG(recorded, "recorded", "use the guests' last probe results instead of running the probes")),
+    .check = check,
+    .access = RF_ACCESS_LOOK,
+    .effects = RF_READS_NODE,
 };
 
-static const struct rf_option cluster_known[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
-    RF_OPTION_FLAG(struct options, recorded, "recorded", "use the guests' last probe results"),
-    {0}};
-
 const struct rf_subcommand rf_cmd_cluster_status = {
-    .name = "cluster status",
-    .usage = "[--recorded] [--json]",
+    RF_COMMAND("cluster status", "[--recorded] [--json]", run),
     .summary = "show all nodes and guests of the cluster, like `status --cluster`",
-    .options = cluster_known,
-    .run = run,
+    RF_OPTIONS(RF_OPTION_JSON("print all details as JSON"),
+               RF_FLAG(recorded, "recorded", "use the guests' last probe results")),
+    RF_DEFAULTS(.cluster = true),
+    .access = RF_ACCESS_LOOK,
+    .effects = RF_READS_NODE,
 };

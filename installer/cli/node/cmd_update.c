@@ -2,14 +2,11 @@
 /* richtfest update. */
 #include "base/core/memory.h"
 #include "base/http/report_queue.h"
-#include "installer/cli/json_output.h"
+#include "installer/cli/frame.h"
 #include "installer/cli/node/reboot.h"
-#include "installer/cli/subcommand.h"
 #include "installer/engine/maintenance.h"
-#include "installer/engine/on_node.h"
 #include "installer/jobs/update.h"
 #include "installer/run/node_lock.h"
-#include "installer/run/session.h"
 #include "installer/status/upkeep_status.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/update/record.h"
@@ -20,16 +17,8 @@
 #define WHAT "richtfest update"
 
 struct options {
-    bool check, reboot, force, unattended, json;
+    bool check, reboot, force, unattended;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, check, "check", "only list the pending updates"),
-    RF_OPTION_FLAG(struct options, reboot, "reboot", "reboot afterwards if an update requires it"),
-    RF_OPTION_FLAG(struct options, force, "force", "in a cluster, do not wait for the other members"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
-    RF_OPTION_FLAG(struct options, unattended, "unattended", "do only what the profile schedules for this time"),
-    {0}};
 
 static volatile sig_atomic_t interrupted;
 
@@ -114,14 +103,12 @@ static void pass_turn(const struct options *options, struct rf_maintenance *run)
 }
 
 /* Returns the exit status, or -1 to reboot. The reports have been delivered by then. */
-static int work_and_report(const struct options *options, struct rf_maintenance *run)
+static int work_and_report(struct rf_call *call, struct rf_maintenance *run)
 {
-    rf_autosession struct rf_session session;
+    const struct options *options = call->options;
     rf_autoerror rf_error *error = NULL;
-    rf_session_open(&session, options->json || options->unattended ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL,
-                    RF_STATE_EVENTS, run->profile->node.id);
-    rf_session_report(&session, NULL, run->profile->report.url, RF_UPDATE_SPOOL);
-    run->env.events = session.events;
+    call->audience = options->unattended ? RF_AUDIENCE_JSON : call->audience;
+    run->env.events = rf_call_report(call, run->profile, RF_UPDATE_SPOOL)->events;
     const int outcome = work(options, run, &error);
     const bool postponed = rf_error_code(error) == RF_BAD_MACHINE, quiet = postponed && options->unattended;
     note_postponed(run->record, postponed ? error : NULL);
@@ -133,8 +120,9 @@ static int work_and_report(const struct options *options, struct rf_maintenance 
     summary[strlen(summary) - 1] = '\0';
     if (outcome <= 0)
         rf_lock_release(run->leave.node_lock);
-    rf_session_end(&session, quiet ? NULL : error, outcome > 0 ? "rebooting to complete an update" : summary);
+    rf_call_end(call, quiet ? NULL : error, outcome > 0 ? "rebooting to complete an update" : summary);
     run->env.events = NULL;
+    rf_call_deliver(call);
     return outcome > 0 ? -1 : quiet ? RF_OK : (int)rf_error_code(error);
 }
 
@@ -153,29 +141,36 @@ static int check(struct rf_maintenance *run, bool json, rf_error **err)
     return RF_OK;
 }
 
-static int maintain(const struct options *options, rf_error **err)
+static int check_options(struct rf_call *call)
 {
-    rf_autoproblems rf_problems ignored = {0}; /* a mistake elsewhere in the profile must not stop security updates */
-    rf_autoprofile rf_profile *profile = NULL;
-    rf_autolock struct rf_lock lock = {0};
-    if (rf_node_profile(&profile, &ignored, err) < 0)
+    const struct options *options = call->options;
+    if (options->unattended && (options->reboot || options->force))
+        return rf_usage(call, "--unattended excludes --reboot and --force");
+    if (options->check && (options->reboot || options->force || options->unattended))
+        return rf_usage(call, "--check excludes --reboot, --force and --unattended");
+    return 0;
+}
+
+static int maintain(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    rf_profile *profile = call->node.profile;
+    struct rf_lock *lock = &call->node.lock;
+    if (!options->unattended && rf_node_lock(RF_RUN_DIR, WHAT, lock, NULL, err) < 0)
         return -1;
-    if (!options->unattended && rf_node_lock(RF_RUN_DIR, WHAT, &lock, NULL, err) < 0)
-        return -1;
-    const int locked = options->unattended ? rf_node_lock_try(RF_RUN_DIR, WHAT, &lock, err) : 1;
+    const int locked = options->unattended ? rf_node_lock_try(RF_RUN_DIR, WHAT, lock, err) : 1;
     if (locked <= 0)
         return locked;
-    rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autojson json_t *record = rf_update_record("");
     const struct rf_update_timing start = timing(options, profile);
     rf_automaintenance struct rf_maintenance run = {
         .profile = profile,
-        .env = {.runner = runner},
+        .env = {.runner = rf_call_runner(call)},
         .record = record,
-        .leave = {.profile = profile, .env = &run.env, .command = WHAT, .node_lock = &lock, .force = options->force},
+        .leave = {.profile = profile, .env = &run.env, .command = WHAT, .node_lock = lock, .force = options->force},
         .may_leave = rf_update_may_leave(start)};
     if (options->check)
-        return check(&run, options->json, err);
+        return check(&run, call->json, err);
     rf_update_begin(start, record);
     if (!rf_update_wanted(start, record) && rf_update_check_wanted(start, record))
         rf_maintenance_check(&run, NULL); /* no alert, since a node may have no archive; `status` shows it */
@@ -184,34 +179,25 @@ static int maintain(const struct options *options, rf_error **err)
         pass_turn(options, &run);
         return rf_update_record_save("", record, err);
     }
-    const int code = work_and_report(options, &run);
+    const int code = work_and_report(call, &run);
     return code >= 0 ? code : rf_leave_reboot(&run.leave, err);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    if (options.unattended && (options.reboot || options.force))
-        return rf_say_usage(self, "--unattended excludes --reboot and --force");
-    if (options.check && (options.reboot || options.force || options.unattended))
-        return rf_say_usage(self, "--check excludes --reboot, --force and --unattended");
-    const int code = maintain(&options, &error);
-    return code < 0 ? rf_say_error(error) : code;
-}
-
 const struct rf_subcommand rf_cmd_update = {
-    .name = "update",
-    .usage = "[--reboot] [--force] [--json] | --check [--json] | --unattended",
+    RF_COMMAND("update", "[--reboot] [--force] [--json] | --check [--json] | --unattended", maintain),
     .summary = "install Debian's security updates and point releases, after a snapshot",
-    .options = known,
     .help = "The node does this every night. Guests keep running unless it reboots. Ctrl-C or a lost connection does\n"
             "not interrupt the installation. If the node does not come up after --reboot, it boots the snapshot.\n"
             "Updates of Corosync, Pacemaker, SBD and DRBD's tools are installed by hand or in the maintenance window:\n"
             "the node moves its HA guests away first, and the command waits until they are protected again.\n"
             "Exit status 2: the update or reboot has to wait, for example for another cluster member.\n"
             "Exit status 3: the update failed.\n",
-    .run = run,
+    RF_OPTIONS(RF_FLAG(check, "check", "only list the pending updates", .query = true, .effects = RF_CHANGES_NODE),
+               RF_FLAG(reboot, "reboot", "reboot afterwards if an update requires it"),
+               RF_FLAG(force, "force", "in a cluster, do not wait for the other members"),
+               RF_OPTION_JSON("print events as JSON lines on standard output"),
+               RF_FLAG(unattended, "unattended", "do only what the profile schedules for this time")),
+    .check = check_options,
+    .access = RF_ACCESS_PROFILE, /* a mistake elsewhere in the profile must not stop security updates */
+    .effects = RF_CHANGES_NODE | RF_CHANGES_POWER | RF_CHANGES_CLUSTER,
 };

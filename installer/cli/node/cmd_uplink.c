@@ -2,10 +2,8 @@
 /* richtfest uplink: what richtfest-uplink.service runs at each start, before there is a network. */
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "installer/run/live_network.h"
-#include "installer/run/session.h"
 #include "postinstall/network/stand_in.h"
 #include "postinstall/network/uplink_change.h"
 #include "postinstall/network/uplink_config.h"
@@ -49,46 +47,29 @@ struct options {
     bool live;
 };
 
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, live, "live", "apply the kernel's network arguments (in the live system)"),
-    {0}};
-
-static int run_live(void)
-{
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_TERMINAL, NULL, "unnamed");
-    rf_live_network_select(&session);
-    return RF_OK;
-}
-
 /* Nothing is reported from here: there is no network yet. The run of `apply --node` that follows says it again, to report.url too. */
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    if (options.live)
-        return run_live();
+    const struct options *options = call->options;
+    if (options->live) {
+        rf_live_network_select(rf_call_session(call, NULL, "unnamed"));
+        return RF_OK;
+    }
     const rf_node_model node = {.root = (char *)""}; /* nothing else of it is asked */
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autoerror rf_error *error = NULL;
     rf_autofree char *said = NULL;
-    if (ensure_uplink(runner, &node, &said, &error) == 0 && !said)
+    if (ensure_uplink(rf_call_runner(call), &node, &said, err) == 0 && !said)
         return RF_OK;
     rf_autoproblems rf_problems ignored = {0};
     rf_autoprofile rf_profile *profile = NULL; /* only for its name: a network must not depend on it */
     rf_node_profile(&profile, &ignored, NULL);
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_STATE_EVENTS, profile ? profile->node.id : "unnamed");
-    rf_session_end(&session, error, said);
-    return error ? (int)rf_error_code(error) : RF_OK;
+    call->audience = RF_AUDIENCE_CONSOLES;
+    rf_call_session(call, RF_STATE_EVENTS, profile ? profile->node.id : "unnamed");
+    return rf_call_end(call, *err, said);
 }
 
 const struct rf_subcommand rf_cmd_uplink = {
-    .name = "uplink",
-    .usage = "[--live]",
-    .options = known,
+    RF_HIDDEN_COMMAND("uplink", "[--live]", run),
     .summary = "select the uplink NIC and roll back an interrupted network change",
-    .hidden = true,
-    .run = run,
+    RF_OPTIONS(RF_FLAG(live, "live", "apply the kernel's network arguments (in the live system)")),
+    .effects = RF_CHANGES_NODE,
 };

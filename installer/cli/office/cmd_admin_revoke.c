@@ -2,10 +2,7 @@
 /* richtfest admin revoke: replaces the secrets that a former admin could have exported. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "base/core/paths.h"
 #include "base/core/private.h"
-#include "base/run/hangup.h"
-#include "installer/cli/json_output.h"
 #include "installer/cli/node/backup_command.h"
 #include "installer/cli/office/user_command.h"
 #include "installer/run/audit.h"
@@ -19,13 +16,8 @@
 #include <string.h>
 
 struct options {
-    bool yes, json;
+    bool yes;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, yes, "yes", "confirm that every VPN device needs a new configuration"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"),
-    {0}};
 
 static int admit(const rf_node_model *model, const char *name, bool confirmed, rf_error **err)
 {
@@ -127,13 +119,14 @@ static json_t *manual_steps(const rf_node_model *model)
 }
 
 /* The repository goes first, so that the command can be repeated without new VPN keys if that is unreachable. */
-static int rotate(const char *name, const struct options *options, rf_error **err)
+static int rotate(struct rf_call *call, rf_error **err)
 {
-    rf_autobackupcommand struct rf_backup_command command = {0};
-    rf_survive_hangup();
-    if (rf_backup_command_open(&command, err) < 0 || admit(command.node.model, name, options->yes, err) < 0)
+    const struct options *options = call->options;
+    const char *name = call->words[0];
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
+    if (admit(call->node.model, name, options->yes, err) < 0)
         return -1;
-    const rf_node_model *model = command.node.model;
+    const rf_node_model *model = call->node.model;
     if (rf_backup_revoke_passwords(model, err) < 0 ||
         (replaces_backup_password(model) && rf_backup_rotate(&command.backup, err) < 0))
         return rf_wrap(err, "cannot replace the backup password; VPN keys and guest passwords are unchanged");
@@ -141,37 +134,28 @@ static int rotate(const char *name, const struct options *options, rf_error **er
         return -1;
     rf_audit("admin-revoke", "rotated the secrets known to %s", name);
     rf_autojson json_t *result = json_pack("{s:o}", "manual", manual_steps(model));
-    if (!options->json) { /* first, because this terminal may depend on the VPN */
+    if (!call->json) { /* first, because this terminal may depend on the VPN */
         puts("The generated passwords and keys are being replaced.");
         rf_user_print_steps(result);
     }
-    const size_t missed = rf_user_enforce(model, result);
-    if (options->json)
+    const size_t missed = rf_user_enforce(call, result);
+    if (call->json)
         rf_print_json(json_incref(result));
-    if (rf_run_argv(command.env.runner, RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), err) <
+    if (rf_run_argv(rf_call_runner(call), RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), err) <
         0)
         return -1;
     return missed ? RF_FAILED : rf_admin_mark_revoked(model, name, err);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected the former admin's name");
-    const int code = rotate(words[0], &options, &error);
-    return code < 0 ? rf_say_error(error) : code;
-}
-
 const struct rf_subcommand rf_cmd_admin_revoke = {
-    .name = "admin revoke",
-    .usage = "[--yes] [--json] ADMIN",
+    RF_COMMAND("admin revoke", "[--yes] [--json] ADMIN", rotate),
     .summary = "replace the backup password, VPN keys and guest passwords after an admin has left",
-    .options = known,
     .help = "Remove the admin from the profile first. Lists what is left to do by hand.\n"
             "Exit status 3: the backup repository or a node was not reached.\n",
-    .run = run,
+    RF_OPTIONS(RF_FLAG(yes, "yes", "confirm that every VPN device needs a new configuration"),
+               RF_OPTION_JSON("print the result as JSON")),
+    .words = {1, 1, "expected the former admin's name"},
+    .access = RF_ACCESS_PARTLY,
+    .effects = RF_CHANGES_NODE | RF_CHANGES_GUEST | RF_CHANGES_USERS | RF_CHANGES_BACKUPS,
+    .outlives_session = true,
 };

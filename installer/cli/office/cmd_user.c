@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest user list, add, disable, enable, reset and unlock. */
 #include "base/core/memory.h"
-#include "installer/cli/json_output.h"
 #include "installer/cli/office/user_command.h"
 #include "postinstall/office/user_file.h"
 #include "postinstall/office/users.h"
 #include "profiles/values/system_names.h"
-
-#include <string.h>
-
-static const struct rf_option known[] = {RF_USER_OPTIONS, {0}};
 
 static void print_row(const char *name, const char *state, const char *person, const char *mail, const char *groups)
 {
@@ -46,34 +41,21 @@ static void print_users(const json_t *result)
         printf("\nThe latest changes have not reached: %s\n", pending);
 }
 
-static int list(const struct rf_subcommand *self, int argc, char **argv)
+static int list(struct rf_call *call, rf_error **err)
 {
-    struct rf_user_options options = {0};
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_error *error = NULL;
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
-    const struct rf_node_guest *controller = rf_user_open(&options, &node, &error);
-    rf_autojson json_t *result = controller ? rf_users_list(controller, &error) : NULL;
-    if (!result)
-        return rf_say_error(error);
-    if (options.json)
-        rf_print_json(json_incref(result));
-    else
-        print_users(result);
-    return RF_OK;
+    const struct rf_node_guest *controller = rf_user_controller(call, err);
+    return rf_call_print(call, controller ? rf_users_list(controller, err) : NULL, print_users);
 }
 
 const struct rf_subcommand rf_cmd_user_list = {
-    .name = "user list",
-    .usage = RF_USER_USAGE,
+    RF_COMMAND("user list", RF_USER_USAGE, list),
     .summary = "list the domain's users with their state and groups",
-    .options = known,
     .help =
         "The guests' own accounts are left out. `locked` follows too many wrong passwords. `expired`: the password\n"
         "has expired, or must be changed first. `ended`: the account's expiry date has passed. `conflict`: the node\n"
         "has disabled the user, but the domain has not; repeat `user disable`, or run `user enable`.\n",
-    .run = list,
+    RF_USER_COMMAND(RF_USER_OPTIONS),
+    .effects = RF_READS_NODE,
 };
 
 static json_t *add(const struct rf_node_guest *controller, const char *name, const struct rf_user_options *options,
@@ -105,94 +87,77 @@ static json_t *add(const struct rf_node_guest *controller, const char *name, con
     return json_incref(created);
 }
 
-static const struct verb {
-    const struct rf_subcommand *command;
+struct verb {
     rf_user_change *change; /* NULL: add */
     struct rf_user_outcome outcome;
-} verbs[] = {
-    {&rf_cmd_user_add, NULL, {"User", "created", false}},
-    {&rf_cmd_user_disable, rf_user_disable, {"User", "disabled", true}},
-    {&rf_cmd_user_enable, rf_user_enable, {"User", "enabled", true}},
-    {&rf_cmd_user_reset, rf_user_reset, {"User", "reset", true}},
-    {&rf_cmd_user_unlock, rf_user_unlock, {"User", "unlocked", false}},
 };
 
-static int change(const struct rf_subcommand *self, int argc, char **argv)
+static int change(struct rf_call *call, rf_error **err)
 {
-    struct rf_user_options options = {0};
-    rf_autoonnode struct rf_on_node node = {0};
-    const struct verb *verb = verbs;
-    rf_error *error = NULL;
-    char **words;
-    while (verb->command != self)
-        verb++;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one user name");
-    const struct rf_node_guest *controller = rf_user_open(&options, &node, &error);
+    const struct rf_user_options *options = call->options;
+    const struct verb *verb = call->command->variant;
+    const struct rf_node_guest *controller = rf_user_controller(call, err);
     if (!controller)
-        return rf_say_error(error);
+        return -1;
     rf_autojson json_t *result =
-        verb->change ? verb->change(controller, words[0], &error) : add(controller, words[0], &options, &error);
+        verb->change ? verb->change(controller, call->words[0], err) : add(controller, call->words[0], options, err);
     if (result && controller->existing)
         rf_user_print(stderr, "richtfest: note: the account in %s is unchanged; change it there too", controller->zone);
     static const struct rf_user_outcome freed = {"User", "retired", true};
     const struct rf_user_outcome *outcome = json_object_get(result, "previous") ? &freed : &verb->outcome;
-    return result ? rf_user_finish(node.model, result, outcome, options.json) : rf_say_error(error);
+    return result ? rf_user_finish(call, result, outcome) : -1;
 }
 
-static const struct rf_option add_known[] = {
-    RF_OPTION_TEXT(struct rf_user_options, given, "given", "NAME", "the given name"),
-    RF_OPTION_TEXT(struct rf_user_options, surname, "surname", "NAME", "the surname"),
-    RF_OPTION_TEXT(struct rf_user_options, mail, "mail", "ADDRESS", "the email address"),
-    RF_OPTION_TEXT(struct rf_user_options, groups, "groups", "LIST", "existing groups, separated by commas"),
-    RF_OPTION_FLAG(struct rf_user_options, service, "service",
-                   "for a device: the password works at once and never expires"),
-    RF_USER_OPTIONS,
-    {0}};
+#define VERB(change, done, revokes)                                                                                    \
+    .variant = &(const struct verb){change, {"User", done, revokes}}, .words = {1, 1, "expected one user name"},       \
+    .effects = RF_CHANGES_USERS
 
 const struct rf_subcommand rf_cmd_user_add = {
-    .name = "user add",
-    .usage = "[--given NAME] [--surname NAME] [--mail ADDRESS] [--groups LIST] [--service] " RF_USER_USAGE " USER",
+    RF_COMMAND("user add",
+               "[--given NAME] [--surname NAME] [--mail ADDRESS] [--groups LIST] [--service] " RF_USER_USAGE " USER",
+               change),
     .summary = "create a domain user, and print the first password",
-    .options = add_known,
     .help = "A guest with the setting `group` admits only that group's members. The profile is not changed.\n",
-    .run = change,
+    RF_USER_COMMAND(
+        RF_OPTION_TEXT(struct rf_user_options, given, "given", "NAME", "the given name"),
+        RF_OPTION_TEXT(struct rf_user_options, surname, "surname", "NAME", "the surname"),
+        RF_OPTION_TEXT(struct rf_user_options, mail, "mail", "ADDRESS", "the email address"),
+        RF_OPTION_TEXT(struct rf_user_options, groups, "groups", "LIST", "existing groups, separated by commas"),
+        RF_OPTION_FLAG(struct rf_user_options, service, "service",
+                       "for a device: the password works at once and never expires"),
+        RF_USER_OPTIONS),
+    VERB(NULL, "created", false),
 };
 
 const struct rf_subcommand rf_cmd_user_disable = {
-    .name = "user disable",
-    .usage = RF_USER_USAGE " USER",
+    RF_COMMAND("user disable", RF_USER_USAGE " USER", change),
     .summary = "end a user's logins, sessions, public links and VPN peers",
-    .options = known,
     .help = "No data is deleted. The user stays disabled after a rollback or restore of any guest.\n" RF_USER_PENDING,
-    .run = change,
+    RF_USER_COMMAND(RF_USER_OPTIONS),
+    VERB(rf_user_disable, "disabled", true),
 };
 
 const struct rf_subcommand rf_cmd_user_enable = {
-    .name = "user enable",
-    .usage = RF_USER_USAGE " USER",
+    RF_COMMAND("user enable", RF_USER_USAGE " USER", change),
     .summary = "let a disabled user log in again",
-    .options = known,
     .help =
         "The password, files, public links and VPN peers are as before. Devices must log in again.\n" RF_USER_PENDING,
-    .run = change,
+    RF_USER_COMMAND(RF_USER_OPTIONS),
+    VERB(rf_user_enable, "enabled", true),
 };
 
 const struct rf_subcommand rf_cmd_user_reset = {
-    .name = "user reset",
-    .usage = RF_USER_USAGE " USER",
+    RF_COMMAND("user reset", RF_USER_USAGE " USER", change),
     .summary = "replace a user's password, and end all sessions and app passwords",
-    .options = known,
     .help = "Unsaved work on the user's desktop is lost. A disabled user stays disabled.\n" RF_USER_PENDING,
-    .run = change,
+    RF_USER_COMMAND(RF_USER_OPTIONS),
+    VERB(rf_user_reset, "reset", true),
 };
 
 const struct rf_subcommand rf_cmd_user_unlock = {
-    .name = "user unlock",
-    .usage = RF_USER_USAGE " USER",
+    RF_COMMAND("user unlock", RF_USER_USAGE " USER", change),
     .summary = "end the lockout that follows too many wrong passwords",
-    .options = known,
     .help = "The password and running sessions are kept.\n",
-    .run = change,
+    RF_USER_COMMAND(RF_USER_OPTIONS),
+    VERB(rf_user_unlock, "unlocked", false),
 };

@@ -66,108 +66,84 @@ static json_t *changes_of(const struct rf_user_options *options, rf_error **err)
     return NULL;
 }
 
-static int set(const struct rf_subcommand *self, int argc, char **argv)
+static int check_changes(struct rf_call *call)
 {
-    struct rf_user_options options = {0};
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one user name");
-    rf_autojson json_t *changes = changes_of(&options, &error);
-    const struct rf_node_guest *controller = changes ? rf_user_open(&options, &node, &error) : NULL;
-    rf_autojson json_t *result = controller ? rf_user_set(controller, words[0], changes, &error) : NULL;
-    if (!result)
-        return rf_say_error(error);
-    const bool revokes = json_object_get(changes, "groups") || options.remove_groups || options.expires;
-    return rf_user_finish(node.model, result, &(struct rf_user_outcome){"User", "changed", revokes}, options.json);
+    rf_autojson json_t *changes = changes_of(call->options, &call->error);
+    return changes ? 0 : -1;
 }
 
-static int rename_user(const struct rf_subcommand *self, int argc, char **argv)
+static int set(struct rf_call *call, rf_error **err)
 {
-    struct rf_user_options options = {0};
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 2)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected the present and the new name");
-    const struct rf_node_guest *controller = rf_user_open(&options, &node, &error);
-    rf_autojson json_t *result = controller ? rf_user_rename(controller, words[0], words[1], &error) : NULL;
+    const struct rf_user_options *options = call->options;
+    rf_autojson json_t *changes = changes_of(options, err);
+    const struct rf_node_guest *controller = changes ? rf_user_controller(call, err) : NULL;
+    rf_autojson json_t *result = controller ? rf_user_set(controller, call->words[0], changes, err) : NULL;
     if (!result)
-        return rf_say_error(error);
-    rf_autofree char *done = rf_format("renamed to %s", words[1]);
-    return rf_user_finish(node.model, result, &(struct rf_user_outcome){"User", done, true}, options.json);
+        return -1;
+    const bool revokes = json_object_get(changes, "groups") || options->remove_groups || options->expires;
+    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", "changed", revokes});
 }
 
-static int retire(const struct rf_subcommand *self, int argc, char **argv)
+static int rename_user(struct rf_call *call, rf_error **err)
 {
-    struct rf_user_options options = {0};
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one user name");
-    const struct rf_node_guest *controller = rf_user_open(&options, &node, &error);
-    rf_autojson json_t *result = controller ? rf_user_retire(controller, words[0], options.to, &error) : NULL;
+    const struct rf_node_guest *controller = rf_user_controller(call, err);
+    rf_autojson json_t *result = controller ? rf_user_rename(controller, call->words[0], call->words[1], err) : NULL;
     if (!result)
-        return rf_say_error(error);
+        return -1;
+    rf_autofree char *done = rf_format("renamed to %s", call->words[1]);
+    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", done, true});
+}
+
+static int retire(struct rf_call *call, rf_error **err)
+{
+    const struct rf_user_options *options = call->options;
+    const struct rf_node_guest *controller = rf_user_controller(call, err);
+    rf_autojson json_t *result = controller ? rf_user_retire(controller, call->words[0], options->to, err) : NULL;
+    if (!result)
+        return -1;
     rf_autofree char *done = rf_format("retired as %s", rf_json_string(result, "name") ?: "");
-    if (options.to)
-        rf_append(&done, ", and the files go to %s", options.to);
-    return rf_user_finish(node.model, result, &(struct rf_user_outcome){"User", done, true}, options.json);
+    if (options->to)
+        rf_append(&done, ", and the files go to %s", options->to);
+    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", done, true});
 }
 
 #define TEXT(member, name, value, help) RF_OPTION_ONCE(struct rf_user_options, member, name, value, help)
 
-static const struct rf_option set_known[] = {
-    TEXT(given, "given", "NAME", "the given name"),
-    TEXT(surname, "surname", "NAME", "the surname"),
-    TEXT(mail, "mail", "ADDRESS", "the email address"),
-    TEXT(groups, "groups", "LIST", "all groups, separated by commas; the user leaves the others"),
-    TEXT(add_groups, "add-groups", "LIST", "groups to join"),
-    TEXT(remove_groups, "remove-groups", "LIST", "groups to leave"),
-    TEXT(ou, "ou", "PATH", "an existing OU, such as Company/Workshop"),
-    TEXT(expires, "expires", "DATE", "the last day on which the account works (YYYY-MM-DD), or `never`"),
-    TEXT(clear, "clear", "LIST", "what to remove: given, surname, mail, groups, ou, expires"),
-    RF_USER_OPTIONS,
-    {0}};
-
 const struct rf_subcommand rf_cmd_user_set = {
-    .name = "user set",
-    .usage = "[OPTION…] USER",
+    RF_COMMAND("user set", "[OPTION…] USER", set),
     .summary = "change a user's names, email address, groups, OU or expiry date",
-    .options = set_known,
     .help = "All changes are made, or none. Leaving a group ends the access that it gave.\n" RF_USER_PENDING,
-    .run = set,
+    RF_USER_COMMAND(
+        TEXT(given, "given", "NAME", "the given name"), TEXT(surname, "surname", "NAME", "the surname"),
+        TEXT(mail, "mail", "ADDRESS", "the email address"),
+        TEXT(groups, "groups", "LIST", "all groups, separated by commas; the user leaves the others"),
+        TEXT(add_groups, "add-groups", "LIST", "groups to join"),
+        TEXT(remove_groups, "remove-groups", "LIST", "groups to leave"),
+        TEXT(ou, "ou", "PATH", "an existing OU, such as Company/Workshop"),
+        TEXT(expires, "expires", "DATE", "the last day on which the account works (YYYY-MM-DD), or `never`"),
+        TEXT(clear, "clear", "LIST", "what to remove: given, surname, mail, groups, ou, expires"), RF_USER_OPTIONS),
+    .words = {1, 1, "expected one user name"},
+    .check = check_changes,
+    .effects = RF_CHANGES_USERS,
 };
-
-static const struct rf_option rename_known[] = {RF_USER_OPTIONS, {0}};
 
 const struct rf_subcommand rf_cmd_user_rename = {
-    .name = "user rename",
-    .usage = RF_USER_USAGE " USER NEW-NAME",
+    RF_COMMAND("user rename", RF_USER_USAGE " USER NEW-NAME", rename_user),
     .summary = "change a user's login name; password, files and records stay",
-    .options = rename_known,
     .help = "The user's sessions and app passwords end, so unsaved work on the desktop is lost.\n" RF_USER_PENDING,
-    .run = rename_user,
+    RF_USER_COMMAND(RF_USER_OPTIONS),
+    .words = {2, 2, "expected the present and the new name"},
+    .effects = RF_CHANGES_USERS,
 };
 
-static const struct rf_option retire_known[] = {
-    TEXT(to, "to", "COLLEAGUE", "who gets the home folders and the Nextcloud files"),
-    RF_USER_OPTIONS,
-    {0}};
-
 const struct rf_subcommand rf_cmd_user_retire = {
-    .name = "user retire",
-    .usage = "[--to COLLEAGUE] " RF_USER_USAGE " USER",
+    RF_COMMAND("user retire", "[--to COLLEAGUE] " RF_USER_USAGE " USER", retire),
     .summary = "disable a user, hand over the files and free the name",
-    .options = retire_known,
     .help =
         "The account is renamed, and loses its groups, email address and VPN keys. Without --to the files stay with\n"
         "it; repeat the command with its new name to hand them over later.\n"
         "Exit status 3: a guest or node was not reached, or is still moving files; it finishes automatically.\n",
-    .run = retire,
+    RF_USER_COMMAND(TEXT(to, "to", "COLLEAGUE", "who gets the home folders and the Nextcloud files"), RF_USER_OPTIONS),
+    .words = {1, 1, "expected one user name"},
+    .effects = RF_CHANGES_USERS,
 };

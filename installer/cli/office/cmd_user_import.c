@@ -3,7 +3,7 @@
 #include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "installer/cli/json_output.h"
+#include "base/run/hangup.h"
 #include "installer/cli/office/user_command.h"
 #include "installer/run/audit.h"
 #include "postinstall/office/user_file.h"
@@ -15,17 +15,6 @@ struct import_options {
     struct rf_user_options user; /* first, for the offsets of RF_USER_OPTIONS */
     struct rf_user_file_options file;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct import_options, file.columns, "columns", "LIST",
-                   "say what columns hold, as VALUE=COLUMN,...; a COLUMN is a title or a number"),
-    RF_OPTION_TEXT(struct import_options, file.encoding, "encoding", "NAME",
-                   "read text that is not Unicode in this encoding, such as windows-1252"),
-    RF_OPTION_FLAG(struct rf_user_options, dry_run, "dry-run", "show who would be created, and change nothing"),
-    RF_OPTION_FLAG(struct rf_user_options, skip_invalid, "skip-invalid", "report invalid rows, and use the others"),
-    RF_OPTION_FLAG(struct rf_user_options, print, "print", "print the users as settings for a profile; needs no node"),
-    RF_USER_OPTIONS,
-    {0}};
 
 static json_t *read_users(const char *path, const struct rf_user_file_options *options, rf_error **err)
 {
@@ -90,12 +79,14 @@ static bool is_refused(const json_t *file, const struct rf_user_options *options
 }
 
 /* The domain checks the users first, so that one run names all bad rows. Adds the outcome to `file`. */
-static int import(json_t *file, const struct rf_user_options *options, rf_error **err)
+static int import(struct rf_call *call, json_t *file, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
+    const struct rf_user_options *options = call->options;
+    rf_survive_hangup();
     rf_autojson json_t *trial = json_pack("{s:b,s:b}", "import", true, "dry_run", true);
     rf_autojson json_t *real = json_pack("{s:b}", "import", true);
-    const struct rf_node_guest *controller = rf_user_open(options, &node, err);
+    const struct rf_node_guest *controller =
+        rf_on_node_open(&call->node, err) < 0 ? NULL : rf_user_controller(call, err);
     const json_t *users = json_object_get(file, "users");
     rf_autojson json_t *plan = controller ? rf_users_add(controller, users, trial, err) : NULL;
     if (!plan)
@@ -111,7 +102,7 @@ static int import(json_t *file, const struct rf_user_options *options, rf_error 
         return rf_fail(err, RF_BAD_PROFILE, "nothing was imported: %s", rf_json_string(refused, "message") ?: "");
     json_object_update_existing(file, reply);
     json_object_set(file, "portal", json_object_get(reply, "portal"));
-    rf_user_enforce(node.model, file);
+    rf_user_enforce(call, file);
     rf_audit("user", "imported %zu users", json_array_size(json_object_get(file, "created")));
     return 0;
 }
@@ -169,49 +160,56 @@ static void print_text(const char *path, const json_t *file, const struct rf_use
 }
 
 /* Of two options the last counts, which would silently drop columns. The option may be abbreviated. */
-static bool names_columns_twice(int argc, char **argv)
+static int check_columns(struct rf_call *call)
 {
     int count = 0;
-    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
-        count += strncmp(argv[i], "--c", 3) == 0;
-    return count > 1;
+    for (char *const *word = call->argv + 1; *word && strcmp(*word, "--") != 0; word++)
+        count += rf_starts_with(*word, "--c");
+    return count > 1 ? rf_usage(call, "give --columns once, and separate its entries with commas") : 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct import_options all = {.file.now = time(NULL)};
-    const struct rf_user_options *options = &all.user;
-    rf_error *error = NULL;
-    char **words;
-    if (names_columns_twice(argc, argv))
-        return rf_say_usage(self, "give --columns once, and separate its entries with commas");
-    const int count = rf_read_options(self, argc, argv, &all, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one file, or - for standard input");
-    rf_autojson json_t *file = read_users(words[0], &all.file, &error);
+    struct import_options *all = call->options;
+    const struct rf_user_options *options = &all->user;
+    all->file.now = time(NULL);
+    rf_autojson json_t *file = read_users(call->words[0], &all->file, err);
     if (!file)
-        return rf_say_error(error);
+        return -1;
     json_object_update_new(file, json_pack("{s:[],s:[],s:[]}", "created", "existing", "groups"));
-    if (!options->print && import(file, options, &error) < 0)
-        return rf_say_error(error);
+    if (!options->print && import(call, file, err) < 0)
+        return -1;
     json_object_del(file, "lines");
-    if (options->json)
+    if (call->json)
         rf_print_json(json_incref(file));
     else
-        print_text(words[0], file, options);
+        print_text(call->words[0], file, options);
     return is_refused(file, options) ? RF_BAD_PROFILE : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_user_import = {
-    .name = "user import",
-    .usage =
+    RF_COMMAND(
+        "user import",
         "[--dry-run | --print] [--columns LIST] [--encoding NAME] [--skip-invalid] [--directory GUEST] [--json] FILE",
+        run),
     .summary = "create users and their groups from a CSV or LDIF file",
-    .options = known,
     .help = "Prints USER,PASSWORD for each new user; the passwords are not stored. Existing users are left unchanged,\n"
             "and disabled, expired or built-in accounts are skipped. All users are created, or none.\n"
             "Standard error shows which column became which value, and what was left out.\n"
             "VALUE is name, given, surname, display, mail, groups, enabled, disabled, expires or ignore.\n"
             "Exit status 1: the file is ambiguous or has invalid rows, and nothing was imported.\n",
-    .run = run,
+    RF_OPTIONS_OF(
+        struct import_options,
+        RF_OPTION_TEXT(struct import_options, file.columns, "columns", "LIST",
+                       "say what columns hold, as VALUE=COLUMN,...; a COLUMN is a title or a number"),
+        RF_OPTION_TEXT(struct import_options, file.encoding, "encoding", "NAME",
+                       "read text that is not Unicode in this encoding, such as windows-1252"),
+        RF_OPTION_FLAG(struct rf_user_options, dry_run, "dry-run", "show who would be created, and change nothing"),
+        RF_OPTION_FLAG(struct rf_user_options, skip_invalid, "skip-invalid", "report invalid rows, and use the others"),
+        RF_OPTION_FLAG(struct rf_user_options, print, "print",
+                       "print the users as settings for a profile; needs no node"),
+        RF_USER_OPTIONS),
+    .words = {1, 1, "expected one file, or - for standard input"},
+    .check = check_columns,
+    .effects = RF_USES_FILES | RF_CHANGES_USERS,
 };

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest vpn revoke: a device was lost or stolen. */
-#include "base/core/memory.h"
-#include "base/run/hangup.h"
-#include "installer/cli/json_output.h"
 #include "installer/cli/office/user_command.h"
 #include "installer/run/audit.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/office/users.h"
-
-static const struct rf_option known[] = {RF_USER_OPTIONS, {0}};
 
 /* Adds "name" and "password" to `result`. */
 static int reset_owner(const rf_node_model *model, const struct rf_peer *peer, const char *directory, json_t *result,
@@ -45,46 +40,29 @@ static void print_result(const json_t *result)
     rf_user_print_steps(result);
 }
 
-static int revoke_device(const char *name, const struct rf_user_options *options, rf_error **err)
+static int revoke_device(struct rf_call *call, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_survive_hangup();
-    const struct rf_peer *peer = rf_on_node_open(&node, err) < 0 ? NULL : rf_vpn_peer_named(node.profile, name, err);
-    if (!peer || rf_vpn_revoke(node.model, peer, err) < 0)
+    const struct rf_user_options *options = call->options;
+    const struct rf_peer *peer = rf_vpn_peer_named(call->node.profile, call->words[0], err);
+    if (!peer || rf_vpn_revoke(call->node.model, peer, err) < 0)
         return -1;
     rf_autojson json_t *result = json_pack("{s:s}", "peer", peer->name);
-    const bool reset = peer->user && reset_owner(node.model, peer, options->directory, result, err) == 0;
-    const size_t missed = rf_user_enforce(node.model, result);
+    const bool reset = peer->user && reset_owner(call->node.model, peer, options->directory, result, err) == 0;
+    const size_t missed = rf_user_enforce(call, result);
     json_object_set_new(result, "manual", manual_steps(peer, reset));
     /* It generates the new key, and opens SSH again if this peer was the admins' only way in. */
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), NULL);
+    rf_run_argv(rf_call_runner(call), RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), NULL);
     rf_audit("vpn-revoke", "revoked VPN peer %s", peer->name);
-    if (options->json)
-        rf_print_json(json_incref(result));
-    else
-        print_result(result);
+    rf_call_print(call, json_incref(result), print_result);
     return *err ? -1 : missed ? RF_FAILED : RF_OK;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct rf_user_options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one peer");
-    const int code = revoke_device(words[0], &options, &error);
-    return code < 0 ? rf_say_error(error) : code;
-}
-
 const struct rf_subcommand rf_cmd_vpn_revoke = {
-    .name = "vpn revoke",
-    .usage = "[--directory GUEST] [--json] PEER",
+    RF_COMMAND("vpn revoke", "[--directory GUEST] [--json] PEER", revoke_device),
     .summary = "lock out a lost device: its VPN key, and its user's password and sessions",
-    .options = known,
     .help = "Resets the peer's `user` like 'user reset', and lists what is left to do by hand. This cannot be undone.\n"
             "Exit status 3: a guest or node was not reached.\n",
-    .run = run,
+    RF_USER_COMMAND(RF_USER_OPTIONS),
+    .words = {1, 1, "expected one peer"},
+    .effects = RF_CHANGES_NODE | RF_CHANGES_USERS,
 };

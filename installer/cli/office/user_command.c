@@ -4,25 +4,21 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
-#include "base/run/hangup.h"
-#include "installer/cli/json_output.h"
 #include "installer/run/audit.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/office/users.h"
 
 #include <string.h>
 
-const struct rf_node_guest *rf_user_open(const struct rf_user_options *options, struct rf_on_node *ret_node,
-                                         rf_error **err)
+const struct rf_node_guest *rf_user_controller(const struct rf_call *call, rf_error **err)
 {
-    rf_survive_hangup();
-    return rf_on_node_open(ret_node, err) < 0 ? NULL : rf_users_controller(ret_node->model, options->directory, err);
+    const struct rf_user_options *options = call->options;
+    return rf_users_controller(call->node.model, options->directory, err);
 }
 
-size_t rf_user_enforce(const rf_node_model *model, json_t *result)
+size_t rf_user_enforce(struct rf_call *call, json_t *result)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    json_t *missed = rf_enforce_everywhere(model, runner), *reason;
+    json_t *missed = rf_enforce_everywhere(call->node.model, rf_call_runner(call)), *reason;
     const char *place;
     json_object_foreach(missed, place, reason)
     {
@@ -35,33 +31,32 @@ size_t rf_user_enforce(const rf_node_model *model, json_t *result)
 }
 
 /* The run replaces the revoked keys, and opens SSH again if those peers were the admins' only way in. */
-static void replace_vpn_keys(const json_t *result)
+static void replace_vpn_keys(rf_runner *runner, const json_t *result)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
     if (json_array_size(json_object_get(result, "peers")))
         rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), NULL);
 }
 
-int rf_user_finish(const rf_node_model *model, json_t *result, const struct rf_user_outcome *outcome, bool json)
+int rf_user_finish(struct rf_call *call, json_t *result, const struct rf_user_outcome *outcome)
 {
     const char *name = rf_json_string(result, "previous") ?: rf_json_string(result, "name") ?: "";
     rf_autofree char *kind = rf_spell_lower(outcome->kind);
-    if (!json) /* before anything that may hang */
+    if (!call->json) /* before anything that may hang */
         rf_user_print_password(result);
     if (rf_json_string(result, "note"))
         rf_user_print(stderr, "richtfest: warning: %s", rf_json_string(result, "note"));
-    const bool incomplete = rf_user_enforce(model, result) && outcome->revokes;
-    replace_vpn_keys(result);
+    const bool incomplete = rf_user_enforce(call, result) && outcome->revokes;
+    replace_vpn_keys(rf_call_runner(call), result);
     if (strchr(outcome->done, ' '))
         rf_audit("user", "%s %s is %s", kind, name, outcome->done);
     else
         rf_audit("user", "%s %s %s", outcome->done, kind, name);
-    if (json)
+    if (call->json)
         rf_print_json(json_incref(result));
     else
         rf_user_print(stdout, "%s %s is %s%s.", outcome->kind, name, outcome->done,
                       incomplete ? ", but not yet everywhere" : "");
-    if (!json && json_array_size(json_object_get(result, "manual")))
+    if (!call->json && json_array_size(json_object_get(result, "manual")))
         rf_user_print_steps(result);
     return incomplete ? RF_FAILED : RF_OK;
 }

@@ -2,12 +2,11 @@
 /* What the `user` commands share. */
 #pragma once
 
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 
 struct rf_user_options {
     const char *directory, *given, *surname, *mail, *groups, *add_groups, *remove_groups, *ou, *expires, *clear, *to;
-    bool json, dry_run, skip_invalid, print, service;
+    bool dry_run, skip_invalid, print, service;
 };
 
 #define RF_USER_USAGE "[--directory GUEST] [--json]"
@@ -17,15 +16,18 @@ struct rf_user_options {
 #define RF_USER_OPTIONS                                                                                                \
     RF_OPTION_TEXT(struct rf_user_options, directory, "directory", "GUEST",                                            \
                    "the domain controller, if there are several"),                                                     \
-        RF_OPTION_FLAG(struct rf_user_options, json, "json", "print the result as JSON")
+        RF_OPTION_JSON("print the result as JSON")
 
-/* Does that, opens the node without its lock, and returns the domain controller. */
-const struct rf_node_guest *rf_user_open(const struct rf_user_options *options, struct rf_on_node *ret_node,
-                                         rf_error **err);
+/* For a row, with its options. A change must reach all guests, even if it ends the admin's own connection. */
+#define RF_USER_COMMAND(...)                                                                                           \
+    RF_OPTIONS_OF(struct rf_user_options, __VA_ARGS__), .access = RF_ACCESS_OPEN, .outlives_session = true
+
+/* The domain controller that the call's options choose. They begin with a struct rf_user_options. */
+const struct rf_node_guest *rf_user_controller(const struct rf_call *call, rf_error **err);
 
 /* Runs the hooks of all guests, and adds the places that still lack a revocation to `result` as "pending". Prints them
  * on standard error, and returns how many there are. */
-size_t rf_user_enforce(const rf_node_model *model, json_t *result);
+size_t rf_user_enforce(struct rf_call *call, json_t *result);
 
 struct rf_user_outcome {
     const char *kind, *done; /* "User", "disabled" */
@@ -33,7 +35,7 @@ struct rf_user_outcome {
 };
 
 /* Brings a change to all guests, audits it, and prints `result`. Returns the exit status. */
-int rf_user_finish(const rf_node_model *model, json_t *result, const struct rf_user_outcome *outcome, bool json);
+int rf_user_finish(struct rf_call *call, json_t *result, const struct rf_user_outcome *outcome);
 
 /* "a, b", which the caller frees. */
 char *rf_user_joined(const json_t *names);

@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest enroll-keys. */
 #include "base/core/memory.h"
-#include "installer/cli/node/guest_result.h"
-#include "installer/cli/subcommand.h"
-#include "installer/engine/on_node.h"
+#include "installer/cli/frame.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/placement.h"
 
 struct options {
-    bool yes, json;
+    bool yes;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, yes, "yes", "confirm that BitLocker is suspended or unused"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the result as a JSON event"),
-    {0}};
 
 static int admit(const struct rf_node_guest *guest, bool confirmed, rf_error **err)
 {
@@ -38,45 +31,34 @@ static int admit(const struct rf_node_guest *guest, bool confirmed, rf_error **e
     return 0;
 }
 
-static int enroll(const char *name, const struct options *options, rf_error **err)
+static int enroll(struct rf_call *call, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_on_node_claim(&node, name, RF_OP_START, err) < 0)
-        return -1;
-    const struct rf_node_guest *guest = rf_node_guest_named(node.model, name);
+    const struct options *options = call->options;
+    const char *name = call->words[0];
+    const struct rf_node_guest *guest = rf_find_guest(call->node.model, name, RF_HINT_LIST, err);
     if (!guest)
-        return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests",
-                       name);
+        return -1;
     if (rf_guest_require_here(guest, NULL) == 0 && rf_uefi_has_keys(guest) == 1) {
-        rf_guest_result(node.profile, "enroll-keys", name, "nothing to do: no certificate is missing", options->json);
+        rf_guest_result(call->node.profile, "enroll-keys", name, "nothing to do: no certificate is missing",
+                        call->json);
         return 0;
     }
-    if (admit(guest, options->yes, err) < 0 || rf_uefi_enroll_keys(runner, guest, err) < 0)
+    if (admit(guest, options->yes, err) < 0 || rf_uefi_enroll_keys(rf_call_runner(call), guest, err) < 0)
         return -1;
     rf_autofree char *message =
         rf_format("%s trusts Microsoft's certificates of 2023; start it with 'richtfest guest start %s'", name, name);
-    rf_guest_result(node.profile, "enroll-keys", name, message, options->json);
+    rf_guest_result(call->node.profile, "enroll-keys", name, message, call->json);
     return 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one guest");
-    return enroll(words[0], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_guest_enroll_keys = {
-    .name = "guest enroll-keys",
-    .usage = "GUEST --yes [--json]",
+    RF_COMMAND("guest enroll-keys", "GUEST --yes [--json]", enroll),
     .summary = "add Microsoft's Secure Boot certificates of 2023 to a guest that is off",
-    .options = known,
     .help = "New guests have them. Suspend BitLocker first, or it asks for its recovery key.\n"
             "Exit status 2: the guest is running, is highly available, or has no Secure Boot.\n",
-    .run = run,
+    RF_OPTIONS(RF_FLAG(yes, "yes", "confirm that BitLocker is suspended or unused"),
+               RF_OPTION_JSON("print the result as a JSON event")),
+    RF_ONE_GUEST,
+    RF_CLAIM(RF_OP_START),
+    .effects = RF_CHANGES_GUEST,
 };

@@ -1,52 +1,27 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest artefact list, fetch, verify: what recipes need and Debian does not carry. */
 #include "base/core/installed.h"
-#include "base/core/memory.h"
 #include "base/core/version.h"
 #include "image/builder/artefact_shelf.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/subcommand.h"
-#include "installer/run/session.h"
+#include "installer/cli/frame.h"
 
 #include <string.h>
 
 struct options {
     struct rf_image_options image;
-    bool pin, json;
+    bool pin;
     struct rf_pin wanted;
     char **names; /* what follows the options; NULL-terminated by argv itself */
 };
 
 #define COMMON_OPTIONS                                                                                                 \
-    RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR",                                                        \
-                   "use this build cache (default: that of `richtfest image build`)"),                                 \
-        RF_OPTION_TEXT(struct options, image.artefacts, "artefacts", "DIR",                                            \
-                       "read manually supplied files from DIR (default: artefacts next to the cache)"),                \
-        RF_OPTION_TEXT(struct options, image.source, "source", "DIR",                                                  \
-                       "use this source tree if it is not next to the program"),                                       \
-        RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),            \
-        RF_OPTION_FLAG(struct options, image.pinned, "use-pins",                                                       \
-                       "use the pinned releases instead of the latest ones"),                                          \
-        RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "read the image's data files from DIR")
-
-static const struct rf_option list_options[] = {
-    COMMON_OPTIONS,
-    RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
-    {0}};
-
-static const struct rf_option fetch_options[] = {
-    COMMON_OPTIONS,
-    RF_OPTION_TEXT(struct options, image.artefact_mirror, "artefact-mirror", "URL", "try URL/FILE first"),
-    RF_OPTION_FLAG(struct options, pin, "pin",
-                   "record the checksum of the current download for each NAME that has none, or for NAME=VERSION"),
-    RF_OPTION_TEXT(struct options, wanted.sha256, "sha256", "SUM", "with --pin, require this checksum"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
-    {0}};
-
-static const struct rf_option verify_options[] = {
-    COMMON_OPTIONS,
-    RF_OPTION_FLAG(struct options, json, "json", "print the results as JSON"),
-    {0}};
+    RF_TEXT(image.cache, "cache", "DIR", "use this build cache (default: that of `richtfest image build`)"),           \
+        RF_TEXT(image.artefacts, "artefacts", "DIR",                                                                   \
+                "read manually supplied files from DIR (default: artefacts next to the cache)"),                       \
+        RF_TEXT(image.source, "source", "DIR", "use this source tree if it is not next to the program"),               \
+        RF_TEXT(image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),                                   \
+        RF_FLAG(image.pinned, "use-pins", "use the pinned releases instead of the latest ones"),                       \
+        RF_TEXT(image.data, "data", "DIR", "read the image's data files from DIR")
 
 static bool chosen(const struct options *options, const struct rf_artefact *artefact)
 {
@@ -81,28 +56,25 @@ static void print_json(const rf_artefact_shelf *shelf, const struct options *opt
     for (size_t i = 0; i < manifest->count; i++)
         if (chosen(options, &manifest->items[i]))
             json_array_append_new(list, rf_artefact_shelf_json(shelf, &manifest->items[i]));
-    rf_autofree char *text = rf_json_text(list);
-    fputs(text, stdout);
+    rf_print_json(RF_STEAL(list));
 }
 
-static int list(const struct rf_subcommand *self, int argc, char **argv)
+static int list(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
+    struct options *options = call->options;
     rf_autoshelf rf_artefact_shelf *shelf = NULL;
-    rf_autoerror rf_error *error = NULL;
-    if (rf_read_options(self, argc, argv, &options, &options.names) < 0)
-        return RF_USAGE;
-    if (open_shelf(&options, false, &shelf, &error) < 0)
-        return rf_say_error(RF_STEAL(error));
-    if (options.json) {
-        print_json(shelf, &options);
+    options->names = call->words;
+    if (open_shelf(options, false, &shelf, err) < 0)
+        return -1;
+    if (call->json) {
+        print_json(shelf, options);
         return RF_OK;
     }
-    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_runner *runner = rf_call_runner(call);
     const struct rf_artefacts *manifest = rf_artefact_shelf_manifest(shelf);
     for (size_t i = 0; i < manifest->count; i++) {
         rf_autofree char *text =
-            chosen(&options, &manifest->items[i]) ? rf_artefact_shelf_text(shelf, &manifest->items[i], runner) : NULL;
+            chosen(options, &manifest->items[i]) ? rf_artefact_shelf_text(shelf, &manifest->items[i], runner) : NULL;
         fputs(text ? text : "", stdout);
     }
     return RF_OK;
@@ -142,38 +114,34 @@ static const char *read_pin(struct options *options)
     return rf_version_is_final(equals + 1) ? NULL : "expected a version such as 24.0.3 after '='";
 }
 
-static int fetch(const struct rf_subcommand *self, int argc, char **argv)
+static int fetch(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
+    struct options *options = call->options;
     rf_autoshelf rf_artefact_shelf *shelf = NULL;
-    rf_autoerror rf_error *error = NULL;
-    if (rf_read_options(self, argc, argv, &options, &options.names) < 0)
-        return RF_USAGE;
-    const char *mistake = read_pin(&options);
+    options->names = call->words;
+    const char *mistake = read_pin(options);
     if (mistake)
-        return rf_say_usage(self, "%s", mistake);
-    options.image.pinned |= options.pin;
-    rf_autofree char *installed = options.image.source || options.image.data ? NULL : rf_installed_path("source");
-    if (options.pin && installed)
-        return rf_say_usage(
-            self, "--pin would change the installed %s/image/data; copy that directory and pass --data DIR", installed);
-    if (open_shelf(&options, true, &shelf, &error) < 0)
-        return rf_say_error(RF_STEAL(error));
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "build");
-    const int refused = options.image.pinned
+        return rf_usage(call, "%s", mistake);
+    options->image.pinned |= options->pin;
+    rf_autofree char *installed = options->image.source || options->image.data ? NULL : rf_installed_path("source");
+    if (options->pin && installed)
+        return rf_usage(call, "--pin would change the installed %s/image/data; copy that directory and pass --data DIR",
+                        installed);
+    if (open_shelf(options, true, &shelf, err) < 0)
+        return -1;
+    const struct rf_session *session = rf_call_session(call, NULL, "build");
+    const int refused = options->image.pinned
                             ? 0
-                            : rf_artefact_shelf_follow(shelf, options.names, session.runner, session.events, &error);
-    const size_t failed = refused < 0 ? 0 : fetch_all(shelf, &options, &session);
-    if (failed && options.wanted.version)
-        rf_fail(&error, RF_FAILED, "cannot pin %s %s; the manifest is unchanged", options.names[0],
-                options.wanted.version);
+                            : rf_artefact_shelf_follow(shelf, options->names, session->runner, session->events, err);
+    const size_t failed = refused < 0 ? 0 : fetch_all(shelf, options, session);
+    if (failed && options->wanted.version)
+        rf_fail(err, RF_FAILED, "cannot pin %s %s; the manifest is unchanged", options->names[0],
+                options->wanted.version);
     else if (failed)
-        rf_fail(&error, RF_FAILED, "cannot fetch %zu of the artefacts; images built now will lack them", failed);
+        rf_fail(err, RF_FAILED, "cannot fetch %zu of the artefacts; images built now will lack them", failed);
     else if (refused > 0)
-        rf_fail(&error, RF_FAILED, "refused %d of the offered releases; images built now get earlier ones", refused);
-    rf_session_end(&session, error, "all artefacts are in the cache");
-    return (int)rf_error_code(error);
+        rf_fail(err, RF_FAILED, "refused %d of the offered releases; images built now get earlier ones", refused);
+    return rf_call_end(call, *err, "all artefacts are in the cache");
 }
 
 /* -1 wrong, 0 right or nothing to look at. Appends to `results`, or prints a line if that is NULL. */
@@ -202,50 +170,50 @@ static int verify_one(rf_artefact_shelf *shelf, const struct rf_artefact *artefa
     return valid || (!cached && !asked) ? 0 : -1;
 }
 
-static int verify(const struct rf_subcommand *self, int argc, char **argv)
+static int verify(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
+    struct options *options = call->options;
     rf_autoshelf rf_artefact_shelf *shelf = NULL;
-    rf_autoerror rf_error *error = NULL;
-    if (rf_read_options(self, argc, argv, &options, &options.names) < 0)
-        return RF_USAGE;
-    if (open_shelf(&options, false, &shelf, &error) < 0)
-        return rf_say_error(RF_STEAL(error));
-    rf_autorunner rf_runner *runner = rf_runner_real();
+    options->names = call->words;
+    if (open_shelf(options, false, &shelf, err) < 0)
+        return -1;
     const struct rf_artefacts *manifest = rf_artefact_shelf_manifest(shelf);
     int code = RF_OK;
-    json_t *results = options.json ? json_array() : NULL;
+    json_t *results = call->json ? json_array() : NULL;
     for (size_t i = 0; i < manifest->count; i++)
-        if (chosen(&options, &manifest->items[i]) &&
-            verify_one(shelf, &manifest->items[i], options.names[0] != NULL, runner, results) < 0)
+        if (chosen(options, &manifest->items[i]) &&
+            verify_one(shelf, &manifest->items[i], options->names[0] != NULL, rf_call_runner(call), results) < 0)
             code = RF_FAILED;
     if (results)
         rf_print_json(results);
     return code;
 }
 
+#define ARTEFACT_COMMAND(...)                                                                                          \
+    RF_OPTIONS(COMMON_OPTIONS, __VA_ARGS__), .words.max = RF_MANY, .effects = RF_WORKSTATION_ONLY | RF_USES_FILES
+
 const struct rf_subcommand rf_cmd_artefact_list = {
-    .name = "artefact list",
-    .usage = "[--json] [--cache DIR] … [NAME…]",
+    RF_COMMAND("artefact list", "[--json] [--cache DIR] … [NAME…]", list),
     .summary = "list the non-Debian files that recipes need, and whether they are available",
-    .options = list_options,
-    .run = list,
+    ARTEFACT_COMMAND(RF_OPTION_JSON("print all details as JSON")),
+    .unaudited = true,
 };
 
 const struct rf_subcommand rf_cmd_artefact_fetch = {
-    .name = "artefact fetch",
-    .usage = "[--pin] [--artefact-mirror URL] [--artefacts DIR] [--cache DIR] … [NAME… | NAME=VERSION]",
+    RF_COMMAND("artefact fetch",
+               "[--pin] [--artefact-mirror URL] [--artefacts DIR] [--cache DIR] … [NAME… | NAME=VERSION]", fetch),
     .summary = "download artefacts into the cache and verify their checksums or signatures",
-    .options = fetch_options,
     .help = "Exit status 3: at least one artefact could not be fetched, or a release was refused.\n",
-    .run = fetch,
+    ARTEFACT_COMMAND(
+        RF_TEXT(image.artefact_mirror, "artefact-mirror", "URL", "try URL/FILE first"),
+        RF_FLAG(pin, "pin",
+                "record the checksum of the current download for each NAME that has none, or for NAME=VERSION"),
+        RF_TEXT(wanted.sha256, "sha256", "SUM", "with --pin, require this checksum"), RF_OPTION_EVENTS),
 };
 
 const struct rf_subcommand rf_cmd_artefact_verify = {
-    .name = "artefact verify",
-    .usage = "[--json] [--cache DIR] … [NAME…]",
+    RF_COMMAND("artefact verify", "[--json] [--cache DIR] … [NAME…]", verify),
     .summary = "verify the checksums of cached artefacts, and their signatures if the key is available",
-    .options = verify_options,
     .help = "Exit status 3: an artefact failed verification, or a NAME is not in the cache.\n",
-    .run = verify,
+    ARTEFACT_COMMAND(RF_OPTION_JSON("print the results as JSON")),
 };

@@ -6,8 +6,7 @@
 #include "base/core/paths.h"
 #include "image/medium/certificates.h"
 #include "image/medium/signers.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/engine/delivery.h"
 #include "installer/fleet/conflicts.h"
 #include "installer/run/application_warnings.h"
@@ -24,16 +23,6 @@ struct options {
     bool json;
     const json_t *pins; /* those in `data` */
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
-                   "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
-    RF_OPTION_TEXT(struct options, data, "data", "DIR", "check the application versions pinned in DIR"),
-    RF_OPTION_TEXT(struct options, signers, "allowed-signers", "FILE", "require a signature by one of these SSH keys"),
-    RF_OPTION_TEXT(struct options, signature, "signature", "FILE",
-                   "read the signature from FILE (default: PROFILE.sig)"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the result, errors and warnings as JSON"),
-    {0}};
 
 /* An installation refuses guests that do not fit; on a machine that has more than the profile asks for they may. */
 static void find_warnings(const rf_profile *profile, const json_t *artefacts, const json_t *pins, rf_problems *warnings)
@@ -139,52 +128,48 @@ static int check(const char *path, const struct options *options, struct rf_conf
     return code;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    char **words;
-    int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (!count || !*words[0])
-        return rf_say_usage(self, "expected a profile");
-    if (options.signature && count > 1)
-        return rf_say_usage(self, "--signature is for one profile");
-    if (options.signature && !options.signers)
-        return rf_say_usage(self, "--signature requires --allowed-signers");
-    if (options.data && options.medium)
-        return rf_say_usage(self, "--data excludes --medium");
-    rf_autoerror rf_error *error = NULL;
-    rf_autojson json_t *pins = options.data ? rf_application_pins(options.data, &error) : NULL;
-    rf_autofree char *why = rf_error_text(error);
+    struct options *options = call->options;
+    if (!*call->words[0])
+        return rf_wrong_words(call);
+    if (options->signature && call->count > 1)
+        return rf_usage(call, "--signature is for one profile");
+    if (options->signature && !options->signers)
+        return rf_usage(call, "--signature requires --allowed-signers");
+    if (options->data && options->medium)
+        return rf_usage(call, "--data excludes --medium");
+    rf_autojson json_t *pins = options->data ? rf_application_pins(options->data, err) : NULL;
+    rf_autofree char *why = rf_error_text(*err);
     if (why)
-        return rf_say_usage(self, "--data: %s", why);
-    options.pins = pins;
-    rf_artefacts_warn_no_medium(options.medium);
+        return rf_usage(call, "--data: %s", why);
+    options->pins = pins;
+    rf_artefacts_warn_no_medium(options->medium);
     rf_autojson json_t *results = json_array();
     RF_CLEANUP(rf_conflicts_clear) struct rf_conflicts conflicts = {0};
     int code = RF_OK;
-    for (int i = 0; i < count; i++) {
-        if (count > 1 && rf_profile_is_shared_file(words[i])) {
-            fprintf(stderr, "%s: skipped; a shared file is checked with the profiles that include it\n", words[i]);
+    for (int i = 0; i < call->count; i++) {
+        if (call->count > 1 && rf_profile_is_shared_file(call->words[i])) {
+            fprintf(stderr, "%s: skipped; a shared file is checked with the profiles that include it\n",
+                    call->words[i]);
             continue;
         }
-        const int own = check(words[i], &options, &conflicts, results);
+        const int own = check(call->words[i], options, &conflicts, results);
         if (own != RF_OK)
             code = own;
-        if (count > 1)
-            json_object_set_new(json_array_get(results, json_array_size(results) - 1), "file", rf_json_lossy(words[i]));
+        if (call->count > 1)
+            json_object_set_new(json_array_get(results, json_array_size(results) - 1), "file",
+                                rf_json_lossy(call->words[i]));
     }
-    if (options.json)
-        rf_print_json(json_incref(count > 1 ? results : json_array_get(results, 0)));
+    if (call->json)
+        rf_print_json(json_incref(call->count > 1 ? results : json_array_get(results, 0)));
     return json_array_size(results) ? code : RF_BAD_PROFILE;
 }
 
 const struct rf_subcommand rf_cmd_check = {
-    .name = "check",
-    .usage = "PROFILE… [--medium DIR | --data DIR] [--allowed-signers FILE [--signature FILE]] [--json]",
+    RF_COMMAND("check", "PROFILE… [--medium DIR | --data DIR] [--allowed-signers FILE [--signature FILE]] [--json]",
+               run),
     .summary = "validate profiles and report each problem with its position",
-    .options = known,
     .help =
         "PROFILE is a file, or - for standard input. With an ISO or on a node, missing artefacts are reported too.\n"
         "With several profiles, --json prints an array, and shared files (without `richtfest: 1`) are skipped.\n"
@@ -192,5 +177,12 @@ const struct rf_subcommand rf_cmd_check = {
         "than `requires` specifies, or if a published application has known vulnerabilities.\n"
         "Exit status 0: the profile is valid.\n"
         "Exit status 1: the profile or its signature is invalid.\n",
-    .run = run,
+    RF_OPTIONS(RF_TEXT(medium, "medium", "DIR",
+                       "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
+               RF_TEXT(data, "data", "DIR", "check the application versions pinned in DIR"),
+               RF_TEXT(signers, "allowed-signers", "FILE", "require a signature by one of these SSH keys"),
+               RF_TEXT(signature, "signature", "FILE", "read the signature from FILE (default: PROFILE.sig)"),
+               RF_FLAG(json, "json", "print the result, errors and warnings as JSON")),
+    .words = {1, RF_MANY, "expected a profile"},
+    .effects = RF_USES_FILES,
 };

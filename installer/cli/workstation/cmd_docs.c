@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest docs WHAT: prints what the documentation generates from the tables. */
-#include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/cli/workstation/manual.h"
 #include "postinstall/admission/require.h"
 #include "postinstall/catalog/recipe.h"
@@ -27,26 +26,22 @@ static const struct {
              {"files", rf_record_reference},
              {"preconditions", rf_require_reference}};
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count < 0)
-        return RF_USAGE;
-    for (size_t i = 0; count == 1 && i < RF_COUNT(pages); i++) {
-        if (strcmp(words[0], pages[i].name) != 0)
+    (void)err;
+    for (size_t i = 0; i < RF_COUNT(pages); i++) {
+        if (strcmp(call->words[0], pages[i].name) != 0)
             continue;
         rf_autofree char *text = pages[i].text();
         fputs(text, stdout);
         return RF_OK;
     }
-    return rf_say_usage(self, "expected profile, profile-schema, commands, files or preconditions");
+    return rf_wrong_words(call);
 }
 
 const struct rf_subcommand rf_cmd_docs = {
-    .name = "docs",
-    .usage = "profile|profile-schema|commands|files|preconditions",
+    RF_HIDDEN_COMMAND("docs", "profile|profile-schema|commands|files|preconditions", run),
     .summary = "print a generated page of the reference, or the profile's JSON Schema",
-    .hidden = true,
-    .run = run,
+    .words = {1, 1, "expected profile, profile-schema, commands, files or preconditions"},
+    .effects = RF_READS_NODE,
 };

@@ -3,12 +3,8 @@
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "postinstall/import/appliance.h"
-
-struct options {
-    bool json;
-};
 
 static void print_json(const struct rf_appliance *appliance)
 {
@@ -30,8 +26,7 @@ static void print_json(const struct rf_appliance *appliance)
                                                    pve->nic_name, "mac", pve->mac, "uuid", pve->uuid, "drivers",
                                                    pve->drivers, "dropped", pve->dropped));
     }
-    rf_autofree char *text = rf_json_text(document);
-    fputs(text, stdout);
+    rf_print_json(RF_STEAL(document));
 }
 
 static void print_nics(const json_t *nics)
@@ -99,37 +94,24 @@ static void print_entry(const struct rf_appliance *appliance)
     print_settings(appliance);
 }
 
-static int inspect(const struct rf_subcommand *self, int argc, char **argv)
+static int inspect(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected an OVA, an OVF, a vzdump backup or disk images");
     rf_autoappliance struct rf_appliance appliance = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_appliance_open(&appliance, (const char *const *)words, &error) < 0 ||
-        rf_appliance_check(runner, &appliance, &error) < 0)
-        return rf_say_error(error);
-    if (appliance.backup && rf_vzdump_read(appliance.backup, NULL, NULL, &error) < 0) {
-        rf_wrap(&error, "cannot import %s", words[0]);
-        return rf_say_error(error);
-    }
-    (options.json ? print_json : print_entry)(&appliance);
+    if (rf_appliance_open(&appliance, (const char *const *)call->words, err) < 0 ||
+        rf_appliance_check(rf_call_runner(call), &appliance, err) < 0)
+        return -1;
+    if (appliance.backup && rf_vzdump_read(appliance.backup, NULL, NULL, err) < 0)
+        return rf_wrap(err, "cannot import %s", call->words[0]);
+    (call->json ? print_json : print_entry)(&appliance);
     return RF_OK;
 }
 
-static const struct rf_option inspect_options[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "print the hardware and disks as JSON"),
-    {0}};
-
 const struct rf_subcommand rf_cmd_guest_inspect = {
-    .name = "guest inspect",
-    .usage = "FILE... [--json]",
+    RF_COMMAND("guest inspect", "FILE... [--json]", inspect),
     .summary = "check a VM's files and print its entry for the profile",
-    .options = inspect_options,
     .help = "Takes the same files as 'guest import', or a VM's configuration from Proxmox VE, and changes nothing.\n"
             "Works on any machine with qemu-img.\n",
-    .run = inspect,
+    RF_ONLY_JSON("print the hardware and disks as JSON"),
+    .words = {1, RF_MANY, "expected an OVA, an OVF, a vzdump backup or disk images"},
+    .effects = RF_USES_FILES,
 };

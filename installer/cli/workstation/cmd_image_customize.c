@@ -8,10 +8,9 @@
 #include "image/medium/image.h"
 #include "image/medium/region.h"
 #include "image/medium/signers.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/engine/delivery.h"
 #include "installer/run/application_warnings.h"
-#include "installer/run/inputs.h"
 #include "postinstall/cluster/ticket.h"
 #include "profiles/uplink_args.h"
 
@@ -23,35 +22,6 @@ struct options {
     const char *ip, *ip6, *nameserver, *ticket;
     const char *signers, *signature, *token, *client_cert, *client_key;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, image.profile_url, "profile-url", "URL",
-                   "fetch the profile from this HTTP or HTTPS URL at boot; may contain {mac}, {serial} and {uuid}"),
-    RF_OPTION_TEXT(struct options, image.profile, "profile", "FILE", "validate and embed this profile"),
-    RF_OPTION_FLAG(struct options, image.reset, "reset",
-                   "remove the profile or profile URL, restoring the ISO as built"),
-    RF_OPTION_TEXT(struct options, signers, "allowed-signers", "FILE",
-                   "accept only profiles signed by these SSH keys: public keys, or an allowed signers file"),
-    RF_OPTION_TEXT(struct options, signature, "signature", "FILE",
-                   "read the signature of --profile from FILE (default: PROFILE.sig)"),
-    RF_OPTION_TEXT(struct options, token, "token-file", "FILE", "send the bearer token in FILE to the profile server"),
-    RF_OPTION_TEXT(struct options, client_cert, "client-cert", "FILE",
-                   "present this client certificate (PEM) to the profile server"),
-    RF_OPTION_TEXT(struct options, client_key, "client-key", "FILE",
-                   "read the client certificate's key from FILE (default: the certificate's file)"),
-    RF_OPTION_TEXT(struct options, ip, "ip", "SPEC",
-                   "use a static address: ADDRESS/PREFIX,GATEWAY, or a value of dracut's ip="),
-    RF_OPTION_TEXT(struct options, ip6, "ip6", "SPEC", "add an IPv6 address, in the same format"),
-    RF_OPTION_TEXT(struct options, nameserver, "nameserver", "LIST", "use these DNS servers, separated by commas"),
-    RF_OPTION_TEXT(struct options, image.kernel_arguments, "kernel-arguments", "WORDS",
-                   "add kernel arguments for the live system and the node: \"console=ttyS1,115200\""),
-    RF_OPTION_TEXT(struct options, image.ca, "ca", "FILE",
-                   "trust these additional CAs (PEM) for the profile URL and report.url"),
-    RF_OPTION_TEXT(struct options, image.state_key, "state-key", "FILE",
-                   "embed this age-keygen key to decrypt the backup named by node.restore"),
-    RF_OPTION_TEXT(struct options, ticket, "ticket", "FILE", "embed this cluster ticket; the node joins at first boot"),
-    RF_OPTION_TEXT(struct options, image.output, "output", "COPY", "customize a copy and leave ISO unchanged"),
-    {0}};
 
 static int read_given(const char *option, const char *path, char **ret_text, size_t *ret_size, rf_error **err)
 {
@@ -155,19 +125,18 @@ static void warn_of_contents(const char *iso, const rf_profile *profile)
     fputs(text, stderr);
 }
 
-static int customize(struct rf_customize_options *options, const struct options *given, const rf_profile *profile)
+static int customize(struct rf_customize_options *options, const struct options *given, const rf_profile *profile,
+                     rf_error **err)
 {
     const char *ticket_file = given->ticket;
     rf_autoregion struct rf_region delivery = {0};
     rf_autosecret char *ticket = NULL;
     rf_autofree char *ca = NULL;
     rf_autosecret char *key = NULL;
-    rf_error *error = NULL;
-    if (read_delivery(given, &delivery, &error) < 0 ||
-        read_given("ca", options->ca, &ca, &options->ca_size, &error) < 0 ||
-        read_given("state-key", options->state_key, &key, NULL, &error) < 0 ||
-        (ticket_file && rf_ticket_for_medium(ticket_file, profile, &ticket, &error) < 0))
-        return rf_say_error(error);
+    if (read_delivery(given, &delivery, err) < 0 || read_given("ca", options->ca, &ca, &options->ca_size, err) < 0 ||
+        read_given("state-key", options->state_key, &key, NULL, err) < 0 ||
+        (ticket_file && rf_ticket_for_medium(ticket_file, profile, &ticket, err) < 0))
+        return -1;
     options->signers = delivery.signers;
     options->signature = delivery.signature;
     options->token = delivery.token;
@@ -175,8 +144,8 @@ static int customize(struct rf_customize_options *options, const struct options 
     options->ca_text = ca;
     options->ticket_text = ticket;
     options->state_key_text = key;
-    if (rf_image_customize(options, &error) < 0)
-        return rf_say_error(error);
+    if (rf_image_customize(options, err) < 0)
+        return -1;
     const bool more = options->ca || options->state_key || ticket || options->kernel_arguments || options->signers;
     const char *what = options->profile_url ? "fetches its profile from a URL"
                        : options->profile   ? "contains its profile"
@@ -230,24 +199,19 @@ static int kernel_arguments(const struct options *options, char **ret_words, rf_
     return rf_uplink_args_parse(*ret_words, &checked, err);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options given = {0};
-    char **words;
-    int count = rf_read_options(self, argc, argv, &given, &words);
-    if (count < 0)
-        return RF_USAGE;
+    const struct options *given = call->options;
     rf_autofree char *arguments = NULL;
-    rf_error *error = NULL;
-    if (kernel_arguments(&given, &arguments, &error) < 0)
-        return rf_say_error(error);
-    struct rf_customize_options options = given.image;
+    if (kernel_arguments(given, &arguments, err) < 0)
+        return -1;
+    struct rf_customize_options options = given->image;
     options.kernel_arguments = arguments ? arguments + 1 : NULL;
-    if (count != 1 || (options.profile_url != NULL) + (options.profile != NULL) + options.reset != 1)
-        return rf_say_usage(self, "expected one ISO and one of --profile-url, --profile or --reset");
-    options.iso = words[0];
+    if (call->count != 1 || (options.profile_url != NULL) + (options.profile != NULL) + options.reset != 1)
+        return rf_usage(call, "expected one ISO and one of --profile-url, --profile or --reset");
+    options.iso = call->words[0];
     if (!options.profile)
-        return customize(&options, &given, NULL);
+        return customize(&options, given, NULL, err);
     rf_autoprofile rf_profile *profile = NULL;
     int code = rf_command_profile(options.profile, true, &profile);
     if (code != RF_OK)
@@ -258,17 +222,39 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     options.profile_text = profile->text;
     options.profile_size = strlen(profile->text);
     options.profile_node_id = profile->node.id;
-    return customize(&options, &given, profile);
+    return customize(&options, given, profile, err);
 }
 
 const struct rf_subcommand rf_cmd_image_customize = {
-    .name = "image customize",
-    .usage = "--profile-url URL | --profile FILE | --reset [--allowed-signers FILE] [OPTION…] ISO",
+    RF_COMMAND("image customize", "--profile-url URL | --profile FILE | --reset [--allowed-signers FILE] [OPTION…] ISO",
+               run),
     .summary = "embed a profile or a profile URL in an existing ISO",
-    .options = known,
     .help = "Each run replaces all earlier customization. Sign a profile with:\n"
             "    " RF_SIGN_COMMAND "\n"
             "Exit status 1: the profile is invalid, expired or not signed as required; nothing was written.\n"
             "Exit status 2: ISO is not a Richtfest ISO, or is too old for an option; nothing was written.\n",
-    .run = run,
+    RF_OPTIONS(
+        RF_TEXT(image.profile_url, "profile-url", "URL",
+                "fetch the profile from this HTTP or HTTPS URL at boot; may contain {mac}, {serial} and {uuid}"),
+        RF_TEXT(image.profile, "profile", "FILE", "validate and embed this profile"),
+        RF_FLAG(image.reset, "reset", "remove the profile or profile URL, restoring the ISO as built"),
+        RF_TEXT(signers, "allowed-signers", "FILE",
+                "accept only profiles signed by these SSH keys: public keys, or an allowed signers file"),
+        RF_TEXT(signature, "signature", "FILE", "read the signature of --profile from FILE (default: PROFILE.sig)"),
+        RF_TEXT(token, "token-file", "FILE", "send the bearer token in FILE to the profile server"),
+        RF_TEXT(client_cert, "client-cert", "FILE", "present this client certificate (PEM) to the profile server"),
+        RF_TEXT(client_key, "client-key", "FILE",
+                "read the client certificate's key from FILE (default: the certificate's file)"),
+        RF_TEXT(ip, "ip", "SPEC", "use a static address: ADDRESS/PREFIX,GATEWAY, or a value of dracut's ip="),
+        RF_TEXT(ip6, "ip6", "SPEC", "add an IPv6 address, in the same format"),
+        RF_TEXT(nameserver, "nameserver", "LIST", "use these DNS servers, separated by commas"),
+        RF_TEXT(image.kernel_arguments, "kernel-arguments", "WORDS",
+                "add kernel arguments for the live system and the node: \"console=ttyS1,115200\""),
+        RF_TEXT(image.ca, "ca", "FILE", "trust these additional CAs (PEM) for the profile URL and report.url"),
+        RF_TEXT(image.state_key, "state-key", "FILE",
+                "embed this age-keygen key to decrypt the backup named by node.restore"),
+        RF_TEXT(ticket, "ticket", "FILE", "embed this cluster ticket; the node joins at first boot"),
+        RF_TEXT(image.output, "output", "COPY", "customize a copy and leave ISO unchanged")),
+    .words.max = RF_MANY, /* counted after the network options */
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES,
 };

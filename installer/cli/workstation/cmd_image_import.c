@@ -5,22 +5,13 @@
 #include "base/core/paths.h"
 #include "installer/boot/medium_mount.h"
 #include "installer/boot/medium_trust.h"
-#include "installer/boot/root_change.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/deploy/image_import.h"
-#include "installer/engine/on_node.h"
-#include "installer/run/session.h"
 #include "raid/inventory/inventory.h"
 
 struct options {
-    bool unattended, json;
+    bool unattended;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, unattended, "unattended",
-                   "use only the ISO that installed this node; succeed if it is not attached"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
-    {0}};
 
 struct job {
     char *const *media; /* NULL-terminated */
@@ -66,36 +57,29 @@ static int import(struct rf_session *session, char *medium, bool unattended, siz
     return rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_NODE}, NULL, err);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    char **words;
-    const int given = rf_read_options(self, argc, argv, &options, &words);
-    if (given < 0)
-        return RF_USAGE;
-    if (given > 1)
-        return rf_say_usage(self, "name at most one medium");
-    rf_autoerror rf_error *error = NULL;
-    if (rf_node_check(&error) < 0 || rf_mounts_private(&error) < 0)
-        return rf_say_error(RF_STEAL(error));
-    rf_autosession struct rf_session session;
-    rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "import");
-    size_t count = 0;
-    import(&session, given ? words[0] : NULL, options.unattended, &count, &error);
-    rf_autofree char *done = rf_format("%zu image%s imported", count, count == 1 ? "" : "s");
-    rf_session_end(&session, error, done);
-    return (int)rf_error_code(error);
+    const struct options *options = call->options;
+    if (rf_mounts_private(err) < 0)
+        return -1;
+    size_t copied = 0;
+    import(rf_call_session(call, NULL, "import"), call->words[0], options->unattended, &copied, err);
+    rf_autofree char *done = rf_format("%zu image%s imported", copied, copied == 1 ? "" : "s");
+    return rf_call_end(call, *err, done);
 }
 
 const struct rf_subcommand rf_cmd_image_import = {
-    .name = "image import",
-    .usage = "[MEDIUM] [--unattended] [--json]",
+    RF_COMMAND("image import", "[MEDIUM] [--unattended] [--json]", run),
     .summary = "copy missing guest images from an ISO to the node",
-    .options = known,
     .help =
         "MEDIUM is an ISO file, a drive or a mounted ISO; the default is the attached ISO. Existing images are kept.\n"
         "Exit status 2: no ISO, one of another release, or one that `updates.signers` refuses.\n"
         "Exit status 3: an image could not be copied.\n",
+    RF_OPTIONS(
+        RF_FLAG(unattended, "unattended", "use only the ISO that installed this node; succeed if it is not attached"),
+        RF_OPTION_EVENTS),
+    .words = {0, 1, "name at most one medium"},
+    .access = RF_ACCESS_NODE,
+    .effects = RF_USES_FILES | RF_CHANGES_NODE,
     .outlives_session = true,
-    .run = run,
 };

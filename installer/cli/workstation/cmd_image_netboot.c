@@ -6,7 +6,7 @@
 #include "image/builder/build.h"
 #include "image/medium/netboot.h"
 #include "image/medium/region.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/run/cmdline.h"
 
 #include <errno.h>
@@ -17,10 +17,6 @@
 struct options {
     const char *recipes;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, recipes, "recipe", "NAME,…", "include only these recipes' images, to save memory"),
-    {0}};
 
 static int select_recipes(rf_netboot *boot, const char *recipes, rf_error **err)
 {
@@ -99,17 +95,20 @@ static void summarize(const rf_netboot *boot, const char *directory, const struc
         printf("initrd.img has the ISO's mode %04o: give the web server read access.\n", mode);
 }
 
-static int export_files(const char *iso, const char *directory, const struct options *options, rf_error **err)
+static int export_files(struct rf_call *call, rf_error **err)
 {
+    const struct options *options = call->options;
+    const char *directory = call->words[1];
     rf_autonetboot rf_netboot *boot = NULL;
     rf_autoregion struct rf_region region = {0};
-    if (rf_netboot_open(iso, &boot, err) < 0 || (options->recipes && select_recipes(boot, options->recipes, err) < 0) ||
+    if (rf_netboot_open(call->words[0], &boot, err) < 0 ||
+        (options->recipes && select_recipes(boot, options->recipes, err) < 0) ||
         rf_netboot_region(boot, &region, err) < 0 || rf_netboot_verify(boot, err) < 0)
         return -1;
     struct stat status;
     mode_t mode = 0644;
     if (region.profile || region.profile_url || region.state_key || region.ticket)
-        mode = stat(iso, &status) == 0 ? status.st_mode & 0644 : 0600;
+        mode = stat(call->words[0], &status) == 0 ? status.st_mode & 0644 : 0600;
     umask(022); /* the web server must be able to enter the directory */
     if (rf_make_dirs(directory, 0755, err) < 0 || publish(boot, directory, "initrd.img", mode, write_initrd, err) < 0 ||
         publish(boot, directory, "vmlinuz", 0644, write_kernel, err) < 0 ||
@@ -119,25 +118,12 @@ static int export_files(const char *iso, const char *directory, const struct opt
     return 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 2)
-        return rf_say_usage(self, "expected an ISO and an output directory");
-    rf_error *error = NULL;
-    return export_files(words[0], words[1], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
 const struct rf_subcommand rf_cmd_image_netboot = {
-    .name = "image netboot",
-    .usage = "[--recipe NAME,…] ISO DIR",
+    RF_COMMAND("image netboot", "[--recipe NAME,…] ISO DIR", export_files),
     .summary = "write the kernel, initrd and iPXE script that boot an ISO's contents over HTTP",
-    .options = known,
     .help = "Everything set by `richtfest image customize` is carried over.\n"
             "Exit status 2: the ISO is unusable. Exit status 3: the files could not be written.\n",
-    .run = run,
+    RF_OPTIONS(RF_TEXT(recipes, "recipe", "NAME,…", "include only these recipes' images, to save memory")),
+    .words = {2, 2, "expected an ISO and an output directory"},
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES,
 };

@@ -2,7 +2,7 @@
 /* richtfest install: installs a server over SSH, from a workstation. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/fleet/trust.h"
 #include "installer/remote/remote_live.h"
 #include "installer/remote/takeover.h"
@@ -121,41 +121,36 @@ static void record_host_key(const struct rf_remote *remote)
         fprintf(stderr, "Recorded the node's host key in %s/known_hosts.\n", directory);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct rf_remote_options options = {.timeout = "900"};
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 2)
-        return rf_say_usage(self, "expected a server and a profile");
+    const struct rf_remote_options *options = call->options;
     rf_autoprofile rf_profile *profile = NULL;
-    rf_autoremote struct rf_remote remote = {.options = &options, .timeout = positive(options.timeout, TIMEOUT_MAX)};
-    rf_error *error = NULL;
-    if (parse_destination(&remote, words[0], &error) < 0 || check_options(&remote, &error) < 0)
-        return rf_say_error(error);
-    const int code = rf_command_profile(words[1], true, &profile);
+    rf_autoremote struct rf_remote remote = {.options = options, .timeout = positive(options->timeout, TIMEOUT_MAX)};
+    if (parse_destination(&remote, call->words[0], err) < 0 || check_options(&remote, err) < 0)
+        return -1;
+    const int code = rf_command_profile(call->words[1], true, &profile);
     if (code != RF_OK)
         return code;
     remote.profile = profile;
-    remote.profile_path = words[1];
-    const int outcome = install(&remote, &error);
+    remote.profile_path = call->words[1];
+    const int outcome = install(&remote, err);
     rf_session_close(&remote.session); /* ends an open progress line */
     if (remote.host_key)
         record_host_key(&remote);
-    return outcome < 0 ? rf_say_error(error) : RF_OK;
+    return outcome;
 }
 
 const struct rf_subcommand rf_cmd_install = {
-    .name = "install",
-    .usage = "[USER@]HOST PROFILE [--iso FILE] [--yes | --dry-run] [OPTION…]",
+    RF_COMMAND("install", "[USER@]HOST PROFILE [--iso FILE] [--yes | --dry-run] [OPTION…]", run),
     .summary = "install a server over SSH, replacing its rescue system or OS by kexec",
-    .options = known,
     .help = "The server needs x86-64 Linux, root or passwordless sudo, and about 1.3 GiB of available memory.\n"
             "Repeat the command to resume after an interruption.\n"
             "Exit status 1: the profile is invalid, expired or not signed as the ISO requires.\n"
             "Exit status 2: the server or ISO is unsuitable, or consent is missing; no disk was written.\n"
             "Exit status 3: the connection or the installation failed.\n",
-    .run = run,
+    .options = known,
+    .options_size = sizeof(struct rf_remote_options),
+    .defaults = &(const struct rf_remote_options){.timeout = "900"},
+    .words = {2, 2, "expected a server and a profile"},
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_GIVES_ROOT,
 };

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest manual WHAT: what `make install` and the tests generate from the command table. */
 #include "base/core/json.h"
-#include "base/core/memory.h"
 #include "installer/cli/command_line.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/cli/workstation/manual.h"
 
 #include <string.h>
@@ -16,8 +15,8 @@ static char *commands(void)
         json_t *options = json_array();
         for (const struct rf_option *option = command->options; option && option->name; option++)
             json_array_append_new(options, json_string(option->name));
-        json_array_append_new(
-            list, json_pack("{s:s,s:b,s:o}", "name", command->name, "hidden", command->hidden, "options", options));
+        json_array_append_new(list, json_pack("{s:s,s:b,s:o,s:i}", "name", command->name, "hidden", command->hidden,
+                                              "options", options, "effects", (int)command->effects));
     }
     return rf_json_text(list);
 }
@@ -38,31 +37,25 @@ static int parse(int argc, char **argv, rf_error **err)
     return rf_command_check(command, argc - words + 1, argv + words - 1, err);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count < 0)
-        return RF_USAGE;
-    rf_error *error = NULL;
-    if (count > 1 && strcmp(words[0], "parse") == 0)
-        return parse(count - 1, words + 1, &error) < 0 ? rf_say_error(error) : RF_OK;
-    if (count == 2 && strcmp(words[0], "pages") == 0)
-        return rf_manual_write(words[1], &error) < 0 ? rf_say_error(error) : RF_OK;
-    for (size_t i = 0; count == 1 && i < RF_COUNT(documents); i++) {
-        if (strcmp(words[0], documents[i].name) != 0)
+    if (call->count > 1 && strcmp(call->words[0], "parse") == 0)
+        return parse(call->count - 1, call->words + 1, err);
+    if (call->count == 2 && strcmp(call->words[0], "pages") == 0)
+        return rf_manual_write(call->words[1], err);
+    for (size_t i = 0; call->count == 1 && i < RF_COUNT(documents); i++) {
+        if (strcmp(call->words[0], documents[i].name) != 0)
             continue;
         rf_autofree char *text = documents[i].text();
         fputs(text, stdout);
         return RF_OK;
     }
-    return rf_say_usage(self, "expected one of the documents below");
+    return rf_wrong_words(call);
 }
 
 const struct rf_subcommand rf_cmd_manual = {
-    .name = "manual",
-    .usage = "pages DIR | bash-completion | zsh-completion | commands | parse -- COMMAND…",
+    RF_HIDDEN_COMMAND("manual", "pages DIR | bash-completion | zsh-completion | commands | parse -- COMMAND…", run),
     .summary = "generate the manual pages, shell completion or a JSON list of the commands",
-    .hidden = true,
-    .run = run,
+    .words = {1, RF_MANY, "expected one of the documents below"},
+    .effects = RF_USES_FILES,
 };

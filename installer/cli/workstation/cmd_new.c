@@ -3,7 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/ip.h"
 #include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/cli/workstation/new_profile.h"
 #include "installer/run/application_warnings.h"
 #include "installer/run/inputs.h"
@@ -319,31 +319,27 @@ static int write_profile(const struct interview *self, const char *file, rf_erro
     return 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    answers given = {0};
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &given, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count > 1 || (count && !*words[0]))
-        return rf_say_usage(self, "expected at most one file");
-    if (!given.hostname && !isatty(STDIN_FILENO))
-        return rf_say_usage(self, "cannot ask questions without a terminal; pass --hostname NAME");
+    answers *given = call->options;
+    if (call->count && !*call->words[0])
+        return rf_wrong_words(call);
+    if (!given->hostname && !isatty(STDIN_FILENO))
+        return rf_usage(call, "cannot ask questions without a terminal; pass --hostname NAME");
     RF_CLEANUP(clear) struct interview interview = {0};
-    rf_error *error = NULL;
-    if (check_absent(words[0], &error) < 0 || collect(&interview, &given, &error) < 0 ||
-        write_profile(&interview, words[0], &error) < 0)
-        return rf_say_error(error);
+    if (check_absent(call->words[0], err) < 0 || collect(&interview, given, err) < 0 ||
+        write_profile(&interview, call->words[0], err) < 0)
+        return -1;
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_new = {
-    .name = "new",
-    .usage = "[--hostname NAME] [OPTION…] [FILE]",
+    RF_COMMAND("new", "[--hostname NAME] [OPTION…] [FILE]", run),
     .summary = "write a commented profile with your SSH key, from questions or options",
-    .options = known,
     .help = "Without --hostname, the command asks for every value that no option sets.\n"
             "FILE defaults to ID.yaml; - is standard output. An existing file is never overwritten.\n",
-    .run = run,
+    .options = known,
+    .options_size = sizeof(answers),
+    .words = {0, 1, "expected at most one file"},
+    .effects = RF_USES_FILES,
 };

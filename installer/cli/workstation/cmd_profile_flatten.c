@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest profile flatten. */
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one profile");
-    if (rf_profile_load(words[0], &profile, &problems, &error) < 0)
-        return rf_say_error(error);
+    if (rf_profile_load(call->words[0], &profile, &problems, err) < 0)
+        return -1;
     if (!profile)
         return rf_say_problems(&problems, RF_BAD_PROFILE);
     fputs(profile->text, stdout);
@@ -20,9 +15,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 }
 
 const struct rf_subcommand rf_cmd_profile_flatten = {
-    .name = "profile flatten",
-    .usage = "PROFILE",
+    RF_COMMAND("profile flatten", "PROFILE", run),
     .summary = "print a profile with its includes resolved",
     .help = "A node receives this text, and a signature covers it. A profile without `include` is printed unchanged.\n",
-    .run = run,
+    .words = {1, 1, "expected one profile"},
+    .effects = RF_USES_FILES,
 };

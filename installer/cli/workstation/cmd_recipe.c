@@ -1,15 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest recipe check DIR, recipe list: for whoever writes recipes, and for whoever chooses one. */
-#include "base/core/memory.h"
-#include "installer/cli/json_output.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "postinstall/catalog/recipe.h"
-
-struct options {
-    bool json;
-};
-
-static const struct rf_option known[] = {RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"), {0}};
 
 static json_t *recipe_json(const rf_recipe *recipe)
 {
@@ -24,46 +16,41 @@ static json_t *recipe_json(const rf_recipe *recipe)
                      recipe->publish.host != NULL, "settings", settings);
 }
 
-static int check(const struct rf_subcommand *self, int argc, char **argv)
+static int check(struct rf_call *call, rf_error **err)
 {
-    char **words;
-    struct options options = {0};
-    int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 1 || !*words[0])
-        return rf_say_usage(self, count < 2 ? "expected a recipe directory" : "expected only one recipe directory");
+    (void)err;
+    if (!*call->words[0])
+        return rf_wrong_words(call);
     rf_autoproblems rf_problems problems = {0};
-    rf_autorecipe rf_recipe *recipe = rf_recipe_check_folder(words[0], &problems);
-    if (options.json)
+    rf_autorecipe rf_recipe *recipe = rf_recipe_check_folder(call->words[0], &problems);
+    if (call->json)
         rf_print_json(json_pack("{s:b,s:o,s:o?}", "valid", !problems.count, "errors", rf_problems_json(&problems),
                                 "recipe", problems.count ? NULL : recipe_json(recipe)));
     if (problems.count)
         return rf_say_problems(&problems, RF_BAD_PROFILE);
-    if (options.json)
+    if (call->json)
         return RF_OK;
-    printf("%s: valid; recipe %s (%s) with %zu setting%s and %zu probe%s\n", words[0], recipe->name, recipe->title,
-           recipe->settings_count, recipe->settings_count == 1 ? "" : "s", recipe->probes_count,
+    printf("%s: valid; recipe %s (%s) with %zu setting%s and %zu probe%s\n", call->words[0], recipe->name,
+           recipe->title, recipe->settings_count, recipe->settings_count == 1 ? "" : "s", recipe->probes_count,
            recipe->probes_count == 1 ? "" : "s");
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_recipe_check = {
-    .name = "recipe check",
-    .usage = "[--json] DIR",
-    .options = known,
+    RF_COMMAND("recipe check", "[--json] DIR", check),
     .summary = "validate a recipe directory and report each problem with its position",
     .help = "DIR contains recipe.yaml, files/ and optionally user-data.j2.\n"
             "Exit status 0: the recipe is valid.\n"
             "Exit status 1: the recipe is invalid.\n",
-    .run = check,
+    RF_ONLY_JSON("print the result as JSON"),
+    .words = {1, 1, "expected a recipe directory"},
+    .too_many = "expected only one recipe directory",
+    .effects = RF_USES_FILES,
 };
 
-static int list(const struct rf_subcommand *self, int argc, char **argv)
+static int list(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    if (!rf_read_options_only(self, argc, argv, &options))
-        return RF_USAGE;
+    (void)err;
     static const char *const wants[] = {"", "; can join a domain", "; requires a domain controller"};
     rf_autoproblems rf_problems problems = {0};
     json_t *names = rf_recipe_names(rf_recipes_dir());
@@ -76,7 +63,7 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
     json_array_foreach(names, index, name)
     {
         rf_autorecipe rf_recipe *recipe = rf_recipe_load(rf_recipes_dir(), json_string_value(name), &problems);
-        if (recipe && options.json)
+        if (recipe && call->json)
             json_array_append_new(recipes, recipe_json(recipe));
         else if (recipe)
             printf("%-18s %s%s%s%s\n", recipe->name, recipe->title, wants[recipe->wants_directory],
@@ -84,15 +71,14 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
                    recipe->publish.host ? "; published over HTTPS" : "");
     }
     json_decref(names);
-    if (options.json)
+    if (call->json)
         rf_print_json(RF_STEAL(recipes));
     return problems.count ? rf_say_problems(&problems, RF_BAD_PROFILE) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_recipe_list = {
-    .name = "recipe list",
-    .usage = "[--json]",
-    .options = known,
+    RF_COMMAND("recipe list", "[--json]", list),
     .summary = "list the available guest recipes",
-    .run = list,
+    RF_ONLY_JSON("print the result as JSON"),
+    .effects = RF_READS_NODE,
 };

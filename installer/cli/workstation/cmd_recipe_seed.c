@@ -3,7 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "postinstall/guest/enrol.h"
 #include "postinstall/guest/seed.h"
 #include "postinstall/network/proxy.h"
@@ -18,19 +18,6 @@ struct options {
     const char *profile, *guest, *output, *state, *enrol, *describe;
     bool proxy;
 };
-
-static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, output, "output", "FILE",
-                   "write the seed to FILE: an ISO labelled cidata, readable only by its owner"),
-    RF_OPTION_TEXT(struct options, state, "state", "DIR",
-                   "keep the node's CA and the guest's passwords in DIR (default: discard them)"),
-    RF_OPTION_TEXT(struct options, enrol, "enrol", "FILE",
-                   "write the enrolment request, the input of /usr/lib/richtfest/enrol on the domain controller"),
-    RF_OPTION_TEXT(struct options, describe, "describe", "FILE",
-                   "write the guest's image, cores, memory, disk, NIC and address as JSON"),
-    RF_OPTION_FLAG(struct options, proxy, "proxy",
-                   "write the reverse proxy's configuration and CA to DIR/etc/richtfest/proxy (with --state)"),
-    {0}};
 
 /* The directory that stands for a node; one of our own is removed when it goes out of scope. */
 struct place {
@@ -103,42 +90,45 @@ static int make(const rf_node_model *model, const struct options *options, rf_er
     return options->proxy ? rf_proxy_write(model, err) : 0;
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    struct options options = {0};
-    char **words;
-    int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 0)
-        return RF_USAGE;
-    if (count != 2 || !options.output)
-        return rf_say_usage(self, "expected a profile, one of its guests and --output");
-    if (options.proxy && !options.state)
-        return rf_say_usage(self, "--proxy requires --state for its output files");
-    options.profile = words[0];
-    options.guest = words[1];
+    struct options *options = call->options;
+    if (!options->output)
+        return rf_wrong_words(call);
+    if (options->proxy && !options->state)
+        return rf_usage(call, "--proxy requires --state for its output files");
+    options->profile = call->words[0];
+    options->guest = call->words[1];
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
     RF_CLEANUP(leave_place) struct place place = {0};
-    rf_error *error = NULL;
-    int code = rf_command_profile(options.profile, false, &profile);
+    int code = rf_command_profile(options->profile, false, &profile);
     if (code != RF_OK)
         return code;
-    if (make_place(options.state, &place, &error) < 0)
-        return rf_say_error(error);
+    if (make_place(options->state, &place, err) < 0)
+        return -1;
     const struct rf_node_options where = {.root = place.path};
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, &where, &problems);
     if (!model)
         return rf_say_problems(&problems, RF_BAD_PROFILE);
-    return make(model, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return make(model, options, err);
 }
 
 const struct rf_subcommand rf_cmd_recipe_seed = {
-    .name = "recipe seed",
-    .usage = "PROFILE GUEST --output FILE [--state DIR] [--enrol FILE] [--describe FILE] [--proxy]",
+    RF_COMMAND("recipe seed", "PROFILE GUEST --output FILE [--state DIR] [--enrol FILE] [--describe FILE] [--proxy]",
+               run),
     .summary = "write a guest's seed, to boot its image without a node",
-    .options = known,
     .help =
         "Seeds written with the same --state DIR trust each other. They contain real passwords: protect these files\n"
         "as you would a node.\n",
-    .run = run,
+    RF_OPTIONS(
+        RF_TEXT(output, "output", "FILE", "write the seed to FILE: an ISO labelled cidata, readable only by its owner"),
+        RF_TEXT(state, "state", "DIR", "keep the node's CA and the guest's passwords in DIR (default: discard them)"),
+        RF_TEXT(enrol, "enrol", "FILE",
+                "write the enrolment request, the input of /usr/lib/richtfest/enrol on the domain controller"),
+        RF_TEXT(describe, "describe", "FILE", "write the guest's image, cores, memory, disk, NIC and address as JSON"),
+        RF_FLAG(proxy, "proxy",
+                "write the reverse proxy's configuration and CA to DIR/etc/richtfest/proxy (with --state)")),
+    .words = {2, 2, "expected a profile, one of its guests and --output"},
+    .effects = RF_WORKSTATION_ONLY | RF_USES_FILES | RF_REVEALS_SECRETS,
 };

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest takeover: the part of `richtfest install` that runs on the provider's system. */
-#include "base/core/file.h"
 #include "base/core/kvm.h"
 #include "base/core/memory.h"
-#include "installer/cli/subcommand.h"
+#include "installer/cli/frame.h"
 #include "installer/remote/host_network.h"
 #include "installer/remote/kexec.h"
 #include "installer/remote/takeover.h"
 #include "installer/run/inputs.h"
-
-#include <string.h>
 
 static int probe(rf_runner *runner, rf_error **err)
 {
@@ -19,8 +16,7 @@ static int probe(rf_runner *runner, rf_error **err)
     rf_takeover_predict(machine, rf_kvm_module("") != NULL);
     rf_autojson json_t *facts =
         json_pack("{s:o,s:o}", "machine", rf_machine_to_json(machine), "network", rf_host_network_read(runner));
-    rf_autofree char *text = rf_json_text(facts);
-    fputs(text, stdout);
+    rf_print_json(RF_STEAL(facts));
     return 0;
 }
 
@@ -32,21 +28,19 @@ static int boot(rf_runner *runner, const char *arguments, rf_error **err)
     return rf_kexec_start(runner, err);
 }
 
-static int run(const struct rf_subcommand *self, int argc, char **argv)
+static int run(struct rf_call *call, rf_error **err)
 {
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_error *error = NULL;
-    if (argc == 2 && strcmp(argv[1], "probe") == 0)
-        return probe(runner, &error) < 0 ? rf_say_error(error) : RF_OK;
-    if (argc == 3 && strcmp(argv[1], "boot") == 0)
-        return boot(runner, argv[2], &error) < 0 ? rf_say_error(error) : RF_OK;
-    return rf_say_usage(self, "this command is internal; use `richtfest install`");
+    if (call->count == 1 && rf_same(call->words[0], "probe"))
+        return probe(rf_call_runner(call), err);
+    if (call->count == 2 && rf_same(call->words[0], "boot"))
+        return boot(rf_call_runner(call), call->words[1], err);
+    return rf_wrong_words(call);
 }
 
 const struct rf_subcommand rf_cmd_takeover = {
-    .name = "takeover",
-    .usage = "probe | boot ARGUMENTS",
+    RF_HIDDEN_COMMAND("takeover", "probe | boot ARGUMENTS", run),
     .summary = "inspect or replace the running system on behalf of `richtfest install`",
-    .hidden = true,
-    .run = run,
+    .words = {1, 2, "this command is internal; use `richtfest install`"},
+    .effects = RF_GIVES_ROOT | RF_CHANGES_NODE,
+    .verbatim = true,
 };

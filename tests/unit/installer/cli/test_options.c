@@ -109,11 +109,30 @@ static void help_is_aligned(void **state)
                               "  --refresh           anew\n");
 }
 
+static void a_scan_sees_the_effects_even_in_a_wrong_command_line(void **state)
+{
+    (void)state;
+    static const struct rf_option rows[] = {
+        RF_OPTION_TEXT(struct asked, output, "output", "FILE", "where to", .effects = 1),
+        RF_OPTION_FLAG(struct asked, refresh, "repair", "anew", .effects = 2),
+        RF_OPTION_FLAG(struct asked, refresh, "mend", "same as --repair"),
+        RF_OPTION_FLAG(struct asked, json, "list", "only reads", .query = true, .effects = 4),
+        RF_OPTION_JSON("for programs"),
+        {0}};
+    struct rf_options_given given = rf_options_scan(rows, 5, ARGV("--unknown", "word", "--me", "--json"));
+    assert_true(given.effects == 2 && given.json && !given.query);
+    given = rf_options_scan(rows, 6, ARGV("--output", "--json", "--list", "--", "--repair"));
+    assert_true(given.effects == 5 && !given.json && given.query);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(options_stand_anywhere), cmocka_unit_test(the_last_one_counts_and_may_be_shortened),
-        cmocka_unit_test(each_slip_is_said),      cmocka_unit_test(a_command_without_options),
+        cmocka_unit_test(options_stand_anywhere),
+        cmocka_unit_test(a_scan_sees_the_effects_even_in_a_wrong_command_line),
+        cmocka_unit_test(the_last_one_counts_and_may_be_shortened),
+        cmocka_unit_test(each_slip_is_said),
+        cmocka_unit_test(a_command_without_options),
         cmocka_unit_test(help_is_aligned),
     };
     return cmocka_run_group_tests_name("installer/options", tests, NULL, NULL);
