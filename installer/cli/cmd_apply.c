@@ -151,14 +151,14 @@ static int apply_alone(struct rf_call *call, rf_error **err)
     bool waited = false;
     if (options->live)
         return rf_live_run(options->medium);
-    int code = rf_command_profile(options->profile, true, &profile);
+    int code = rf_command_profile(call, options->profile, true, &profile);
     if (code != RF_OK)
         return options->unattended ? report_profile(call, code) : code;
     const char *what = options->node ? "richtfest apply --node" : "richtfest apply";
     if (rf_as_root(err) < 0 || rf_node_lock(RF_RUN_DIR, what, &call->node.lock, &waited, err) < 0)
         return -1;
     waited = waited && strcmp(options->profile, "-") != 0; /* standard input can't be read twice */
-    if (waited && (code = rf_command_profile(options->profile, true, &changed)) != RF_OK)
+    if (waited && (code = rf_command_profile(call, options->profile, true, &changed)) != RF_OK)
         return options->unattended ? report_profile(call, code) : code;
     const rf_profile *counts = changed ? changed : profile;
     if (rf_profile_check_node(counts, RF_STATE_PROFILE, err) < 0 || rf_lockout_check(counts, err) < 0 ||
@@ -168,7 +168,7 @@ static int apply_alone(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_apply = {
-    RF_COMMAND("apply", "PROFILE [--medium DIR] [--json] | --live | --node [--unattended]", apply_alone),
+    RF_OPERATION("apply", "PROFILE [--medium DIR] [--json] | --live | --node [--unattended]", apply_alone),
     .summary = "execute the plan to install, update or repair a node",
     .help = "Repeating the command is safe: completed steps are skipped.\n"
             "On a node, PROFILE must have that node's node.id. It is stored and applied at every later boot.\n"

@@ -10,5 +10,5 @@ const struct rf_subcommand *rf_command_find(int argc, char **argv, int *ret_word
 /* The usage line without the options that take a value. The caller frees it. */
 char *rf_command_arguments(const struct rf_subcommand *command);
 
-/* RF_USAGE if an option is wrong, or if there are more arguments than the usage line has. argv is as for rf_command_run. */
+/* RF_USAGE if an option is wrong, or if there are more arguments than the usage line has. argv[0] is its name. */
 int rf_command_check(const struct rf_subcommand *command, int argc, char **argv, rf_error **err);

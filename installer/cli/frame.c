@@ -142,6 +142,7 @@ static rf_events *events_to(int fd)
     rf_autoproblems rf_problems ignored = {0};
     rf_autoprofile rf_profile *profile = NULL;
     rf_node_profile(&profile, &ignored, NULL);
+    fflush(stdout);
     rf_events *events = rf_events_new(profile ? profile->node.id : "unknown");
     rf_events_add(events, rf_sink_fd(fd));
     return events;
@@ -153,9 +154,9 @@ static void open_output(struct rf_call *call)
         rf_call_session(call, NULL, "cluster");
     if (call->output != RF_OUTPUT_WRAPPED || !call->json)
         return;
-    call->wrapper = events_to(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
+    call->stream = events_to(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
     dup2(STDERR_FILENO, STDOUT_FILENO);
-    rf_emit(call->wrapper, &(struct rf_event){.state = RF_STARTED, .seconds = -1});
+    rf_emit(call->stream, &(struct rf_event){.state = RF_STARTED, .seconds = -1});
 }
 
 static int open_node(struct rf_call *call, rf_error **err)
@@ -183,21 +184,23 @@ static int open_node(struct rf_call *call, rf_error **err)
     return 0;
 }
 
-static void end_output(struct rf_call *call, int status)
+static void end_output(struct rf_call *call, enum rf_code code)
 {
-    rf_autofree char *why = rf_error_text(call->error);
-    rf_emit(call->wrapper, &(struct rf_event){.state = status ? RF_STATE_FAILED : RF_DONE,
-                                              .message = why,
-                                              .seconds = -1,
-                                              .code = (enum rf_code)status});
-    if (status && call->json && call->session.events && call->output == RF_OUTPUT_SESSION && !call->failure_emitted)
+    if (!call->json || call->output == RF_OUTPUT_TEXT || call->failure_emitted || (code == RF_OK && !call->stream))
+        return;
+    rf_autofree char *why = rf_strdup(call->mistake) ?: rf_error_text(call->error);
+    const struct rf_event last = {
+        .state = code ? RF_STATE_FAILED : RF_DONE, .message = why, .seconds = -1, .code = code};
+    if (call->output == RF_OUTPUT_SESSION && call->session.events)
         rf_call_end(call, call->error, NULL);
+    else
+        rf_emit(call->stream = call->stream ?: events_to(STDOUT_FILENO), &last);
 }
 
 static void close_call(struct rf_call *call)
 {
     rf_call_deliver(call);
-    rf_events_free(call->wrapper);
+    rf_events_free(call->stream);
     rf_runner_free(call->runner);
     rf_on_node_close(&call->node);
     rf_options_clear(call->command->options, call->options);
@@ -234,7 +237,7 @@ int rf_command_run(const struct rf_subcommand *command, int argc, char **argv)
         memcpy(call.options, command->defaults, command->options_size);
     const int result = perform(&call, argc, reordered);
     const int status = result >= 0 ? result : call.mistake ? RF_USAGE : (int)rf_error_code(call.error) ?: RF_FAILED;
-    end_output(&call, status);
+    end_output(&call, (enum rf_code)status);
     rf_call_deliver(&call); /* ends an open progress line */
     if (call.mistake)
         fprintf(stderr, "richtfest %s: %s\nusage: richtfest %s %s\n", command->name, call.mistake, command->name,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The one way in which a command runs: the frame parses, checks and opens what its row declares, and prints the error. */
+/* Runs a command: parses, checks and opens what its row declares, and prints the error. */
 #pragma once
 
 #include "base/core/problem.h"
@@ -22,13 +22,14 @@ struct rf_call {
     struct rf_on_node node;    /* as far as `access` opens it; the command may open it, or take its lock */
     rf_error *error;           /* what `err` points to, for a `check` that fails with another function's error */
 
+    bool failure_emitted; /* the run's "failed" event; rf_call_end sets it */
+
     /* Use the functions below for the rest. */
     struct rf_session session;
     struct rf_step_env env;
     rf_runner *runner;
-    rf_events *notes, *wrapper;
+    rf_events *notes, *stream;
     char *mistake;
-    bool failure_emitted;
 };
 
 /* Runs the command and returns its exit status. `argv[0]` is the last word of its name. */
@@ -85,6 +86,6 @@ int rf_say_error(rf_error *err);
 /* Prints the problems on standard error, one line each, and returns `code`. */
 int rf_say_problems(const rf_problems *problems, enum rf_code code);
 
-/* Reads the profile that a command was given (installer/run/inputs.h), which the caller frees. Returns RF_OK, or the exit
- * status of what is wrong, which it has printed. `install`: the example key is wrong, too. */
-int rf_command_profile(const char *path, bool install, rf_profile **ret_profile);
+/* Reads the profile that a command was given, which the caller frees. Returns RF_OK, or the exit status of what is
+ * wrong, which it has printed and kept as the call's error. `install`: the example key is wrong, too. */
+int rf_command_profile(struct rf_call *call, const char *path, bool install, rf_profile **ret_profile);

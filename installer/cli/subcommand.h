@@ -37,8 +37,10 @@ enum rf_access {
     RF_ACCESS_CLAIM, /* the claim of `operation` on the guest that the first word names */
 };
 
+/* With --json, the frame ends all but the first with a "failed" event after any failure, unless the command has. */
 enum rf_output {
     RF_OUTPUT_TEXT,    /* the command prints all of it, also the JSON */
+    RF_OUTPUT_EVENTS,  /* the command opens a session, or calls rf_guest_result */
     RF_OUTPUT_SESSION, /* events of a session that the frame opens before the node, and that is not logged */
     RF_OUTPUT_WRAPPED, /* text; with --json, that goes to standard error between a first and a last event */
 };
@@ -80,6 +82,7 @@ struct rf_subcommand {
 };
 
 #define RF_COMMAND(command, arguments, function) .name = command, .usage = arguments, .run = function
+#define RF_OPERATION(...) RF_COMMAND(__VA_ARGS__), .output = RF_OUTPUT_EVENTS
 #define RF_SERVICE(command, function) .name = command, .usage = "", .job = function, .hidden = true
 #define RF_HIDDEN_COMMAND(...) RF_COMMAND(__VA_ARGS__), .hidden = true
 

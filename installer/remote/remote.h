@@ -26,8 +26,9 @@ struct rf_remote {
     char *region; /* RF_REGION_SIZE bytes: the profile as the live system reads it */
     char *state;  /* directory with the live system's SSH credentials; kept until the installation has succeeded */
     struct rf_session session;
-    char *confirmed; /* the disk steps that the user has confirmed, or NULL */
-    char *host_key;  /* of the node, once it is installed; or NULL */
+    char *confirmed;    /* the disk steps that the user has confirmed, or NULL */
+    char *host_key;     /* of the node, once it is installed; or NULL */
+    bool failure_shown; /* the last of the installer's own events was the run's "failed" */
 };
 
 /* Completes a remote whose options, profile, host and timeout are set: checks the ISO, catches SIGINT and SIGTERM. */

@@ -210,6 +210,8 @@ static bool take_line(void *data, const char *line)
         return false;
     }
     show_event(self->remote->session.events, json);
+    if (json_object_get(json, "state"))
+        self->remote->failure_shown = rf_json_is(json, "state", "failed") && !json_object_get(json, "step");
     if (!self->host_keys)
         self->host_keys = json_incref(json_object_get(json, "host_keys"));
     self->exit_code = (int)rf_json_integer(json, "exit", -1);

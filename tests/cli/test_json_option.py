@@ -2,6 +2,7 @@
 """Every command that reports has --json."""
 
 import json
+import os
 import subprocess
 
 import pytest
@@ -17,6 +18,7 @@ DOES_NOT_REPORT = {
     "mail login", "directory login", "backup login", "backup confirm", "backup key", "backup restic",
     "root rollback", "root prune", "root good", "fleet trust", "fleet ssh", "profile flatten",
 }  # fmt: skip
+NOT_ON_A_NODE = pytest.mark.skipif(os.path.exists("/var/lib/richtfest/profile.yaml"), reason="would change this node")
 WRONG = PROFILE.read_text().replace("level: raid1", "level: raid7")
 
 
@@ -80,6 +82,42 @@ def test_a_failed_operation_ends_with_an_event(node, line):
     done = node(*line.split(), "--json")
     events = [json.loads(text) for text in done.stdout.splitlines()]
     assert [event["state"] for event in events] == ["started", "failed"] and events[1]["code"] == done.returncode
+
+
+@NOT_ON_A_NODE
+@pytest.mark.parametrize("line", [
+    "guest start a", "guest shutdown a", "guest reboot a", "guest snapshot a", "guest snapshot --delete a b",
+    "guest rollback a", "guest export a /no/x", "guest import a /no/x", "guest upgrade a", "guest move a b",
+    "guest replicate a", "guest failover a", "guest abandon a", "guest enroll-keys a", "cluster drain a",
+    "backup run a", "backup test", "backup check", "backup prune", "backup copy", "backup restore a",
+    "apply --node", "apply /no/x", "update", "reboot", "root deploy /no/x", "image import",
+    "install --dry-run server.invalid /no/x", "artefact fetch --pin", "image build surplus",
+    "guest start", "guest export a", "guest move --unknown",
+])  # fmt: skip
+def test_an_early_failure_ends_with_one_failed_event(line):
+    done = run(*line.split(), "--json")
+    events = [json.loads(text) for text in done.stdout.splitlines()]
+    assert [event for event in events if event["state"] == "failed"] == events[-1:] != []
+    assert events[-1]["code"] == done.returncode and events[-1]["message"] in done.stderr
+
+
+def test_an_invalid_profile_is_the_message_of_the_failed_event():
+    event = parsed("apply", "-", status=1, stdin=WRONG)
+    assert event["state"] == "failed" and "raid7" in event["message"]
+
+
+def test_a_failure_that_the_operation_has_reported_is_not_repeated(node):
+    profile = node.state / "profile.yaml"
+    profile.write_text(f"{profile.read_text()}backup: {{repository: /var/lib/absent}}\n")
+    events = [json.loads(text) for text in node("backup", "check", "--json").stdout.splitlines()]
+    assert [event for event in events if event["state"] == "failed" and "step" not in event] == events[-1:] != []
+
+
+@NOT_ON_A_NODE
+@pytest.mark.parametrize("line", ["guest snapshot --list a", "update --check", "guest list"])
+def test_a_failed_query_prints_no_event(line):
+    done = run(*line.split(), "--json")
+    assert (done.returncode, done.stdout) == (2, "")
 
 
 def test_the_alert_password_goes_only_to_its_server(node):

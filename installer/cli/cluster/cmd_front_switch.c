@@ -5,9 +5,7 @@
 
 static int run(struct rf_call *call, rf_error **err)
 {
-    if (rf_front_switch(call->node.model, err) < 0)
-        return -1;
-    return RF_OK;
+    return rf_front_switch(call->node.model, err) < 0 ? -1 : 0;
 }
 
 const struct rf_subcommand rf_cmd_front_switch = {

@@ -93,9 +93,7 @@ const struct rf_subcommand rf_cmd_ha_agent = {
 static int follow(struct rf_call *call, rf_error **err)
 {
     struct rf_step_env env = {.runner = rf_call_runner(call)};
-    if (rf_ha_follow(call->node.model, &env, err) < 0)
-        return -1;
-    return RF_OK;
+    return rf_ha_follow(call->node.model, &env, err) < 0 ? -1 : 0;
 }
 
 const struct rf_subcommand rf_cmd_ha_follow = {

@@ -9,9 +9,7 @@
 
 static int serve(struct rf_call *call, rf_error **err)
 {
-    if (rf_fleet_serve(call->node.profile, getenv("SUDO_USER") ?: "root", err) < 0)
-        return -1;
-    return RF_OK;
+    return rf_fleet_serve(call->node.profile, getenv("SUDO_USER") ?: "root", err) < 0 ? -1 : 0;
 }
 
 static int work(struct rf_call *call, rf_error **err)

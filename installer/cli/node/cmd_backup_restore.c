@@ -274,8 +274,8 @@ const struct rf_subcommand rf_cmd_backup_list = {
 };
 
 const struct rf_subcommand rf_cmd_backup_restore = {
-    RF_COMMAND("backup restore", "GUEST [--at TIME|ID] [--live | --accept-data-loss] [--discard-newer] [--json]",
-               restore),
+    RF_OPERATION("backup restore", "GUEST [--at TIME|ID] [--live | --accept-data-loss] [--discard-newer] [--json]",
+                 restore),
     .summary = "replace a guest with its backup, keeping the old disk as a file",
     .help =
         "Shut the guest down first. TIME is local, as in \"2026-03-01\" or \"2026-03-01 14:30\"; the default is the\n"

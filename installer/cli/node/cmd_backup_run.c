@@ -239,7 +239,7 @@ static int cleanup(struct rf_call *call, rf_error **err)
     .access = RF_ACCESS_PARTLY, .outlives_session = true
 
 const struct rf_subcommand rf_cmd_backup_run = {
-    RF_COMMAND("backup run", "[GUEST…] [--full] [--json]", run_by_hand),
+    RF_OPERATION("backup run", "[GUEST…] [--full] [--json]", run_by_hand),
     .summary = "back up guests now",
     .help = "Without GUEST, backs up the node's identity and all its guests except those with `backup: false`.\n",
     RF_OPTIONS(RF_FLAG(full, "full", "read the whole disk instead of the changed segments"), RF_OPTION_EVENTS),
@@ -248,7 +248,7 @@ const struct rf_subcommand rf_cmd_backup_run = {
 };
 
 const struct rf_subcommand rf_cmd_backup_test = {
-    RF_COMMAND("backup test", "[GUEST…] [--at TIME|ID] [--json]", run_by_hand),
+    RF_OPERATION("backup test", "[GUEST…] [--at TIME|ID] [--json]", run_by_hand),
     .summary = "boot backups on an isolated network and run their probes",
     .help = "The guests keep running. A test is skipped if the node lacks the memory for a second copy.\n",
     RF_OPTIONS(RF_TEXT(at, "at", "TIME|ID", "use the last backup by this time, or the one with this id"),
@@ -258,7 +258,7 @@ const struct rf_subcommand rf_cmd_backup_test = {
 };
 
 const struct rf_subcommand rf_cmd_backup_check = {
-    RF_COMMAND("backup check", "[--full] [--acknowledge] [--json]", run_by_hand),
+    RF_OPERATION("backup check", "[--full] [--acknowledge] [--json]", run_by_hand),
     .summary = "verify the backup repository",
     RF_OPTIONS(RF_FLAG(full, "full", "download and verify all data instead of a twelfth"),
                RF_FLAG(accept_loss, "acknowledge", "clear the alert about backups that have vanished"),
@@ -268,7 +268,7 @@ const struct rf_subcommand rf_cmd_backup_check = {
 };
 
 const struct rf_subcommand rf_cmd_backup_prune = {
-    RF_COMMAND("backup prune", "[--json]", run_by_hand),
+    RF_OPERATION("backup prune", "[--json]", run_by_hand),
     .summary = "delete the backups that `backup.keep` no longer covers",
     RF_OPTIONS(RF_OPTION_EVENTS),
     JOB(RF_JOB_PRUNE, 0),
@@ -276,7 +276,7 @@ const struct rf_subcommand rf_cmd_backup_prune = {
 };
 
 const struct rf_subcommand rf_cmd_backup_copy = {
-    RF_COMMAND("backup copy", "[--acknowledge] [--json]", run_by_hand),
+    RF_OPERATION("backup copy", "[--acknowledge] [--json]", run_by_hand),
     .summary = "copy new backups to the second repository now, and repair it",
     RF_OPTIONS(RF_FLAG(accept_loss, "acknowledge", "clear the alert about backups that the copy has lost"),
                RF_FLAG(accept_loss, "accept-loss", "same as --acknowledge"), RF_OPTION_EVENTS),

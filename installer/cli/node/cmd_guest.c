@@ -144,7 +144,7 @@ static int snapshot(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_guest_snapshot = {
-    RF_COMMAND("guest snapshot", "[--json] GUEST [NAME] | --list [--json] GUEST | --delete GUEST NAME", snapshot),
+    RF_OPERATION("guest snapshot", "[--json] GUEST [NAME] | --list [--json] GUEST | --delete GUEST NAME", snapshot),
     .summary = "create, list or remove snapshots of a guest",
     .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"
             "Snapshots whose names start with " RF_SNAPSHOT_PREFIX
@@ -175,7 +175,7 @@ static int bring_back(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_guest_rollback = {
-    RF_COMMAND("guest rollback", "GUEST [SNAPSHOT] [--discard-newer] [--json]", bring_back),
+    RF_OPERATION("guest rollback", "GUEST [SNAPSHOT] [--discard-newer] [--json]", bring_back),
     .summary = "roll a guest back to a snapshot (default: the newest)",
     .help = "Undoes all changes in the guest since the snapshot. The present state is first saved as a snapshot "
             "named\n" RF_SNAPSHOT_PREFIX "TIME-rollback, which is kept for 30 days and is never the default.\n"

@@ -25,7 +25,7 @@ static int abandon(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_guest_abandon = {
-    RF_COMMAND("guest abandon", "GUEST [--json]", abandon),
+    RF_OPERATION("guest abandon", "GUEST [--json]", abandon),
     .summary = "give up an interrupted restore, import, rollback or upgrade",
     .help = "Until it is repeated or given up, such an operation excludes others on the guest; 'richtfest status' "
             "shows it.\n"

@@ -35,7 +35,7 @@ static int perform(struct rf_call *call, rf_error **err)
     RF_CLAIM(operation), .effects = RF_CHANGES_POWER, .outlives_session = true
 
 const struct rf_subcommand rf_cmd_guest_start = {
-    RF_COMMAND("guest start", "GUEST [--json]", perform),
+    RF_OPERATION("guest start", "GUEST [--json]", perform),
     .summary = "start a guest that is off",
     .help = "Returns once the guest runs. After a restore or rollback, also runs the recipe's after-restore hook.\n"
             "Creates no disk and applies no profile change; 'richtfest apply --node' does that.\n",
@@ -43,7 +43,7 @@ const struct rf_subcommand rf_cmd_guest_start = {
 };
 
 const struct rf_subcommand rf_cmd_guest_shutdown = {
-    RF_COMMAND("guest shutdown", "GUEST [--json]", perform),
+    RF_OPERATION("guest shutdown", "GUEST [--json]", perform),
     .summary = "shut a guest down and wait until it is off",
     .help = "Waits up to five minutes and never cuts the power. 'richtfest guest start' or 'richtfest apply --node'\n"
             "starts the guest again. A highly available guest stays off until then, even if its node fails or "
@@ -52,7 +52,7 @@ const struct rf_subcommand rf_cmd_guest_shutdown = {
 };
 
 const struct rf_subcommand rf_cmd_guest_reboot = {
-    RF_COMMAND("guest reboot", "GUEST [--json]", perform),
+    RF_OPERATION("guest reboot", "GUEST [--json]", perform),
     .summary = "shut a guest down and start it again",
     .help = "Waits up to five minutes for the shutdown and never cuts the power. Unlike a reboot from inside, this\n"
             "makes changed memory, cores, disks and NICs take effect.\n",

@@ -104,9 +104,9 @@ static int check(struct rf_call *call)
 }
 
 const struct rf_subcommand rf_cmd_guest_upgrade = {
-    RF_COMMAND("guest upgrade",
-               "GUEST [--release URL --sha256 SUM | --packages-only | --debian] [--no-reboot] [--timeout SECONDS] …",
-               upgrade_guest),
+    RF_OPERATION("guest upgrade",
+                 "GUEST [--release URL --sha256 SUM | --packages-only | --debian] [--no-reboot] [--timeout SECONDS] …",
+                 upgrade_guest),
     .summary = "upgrade a guest's packages and application, and roll back if that fails",
     .help = "Downloads everything, stops the application, takes a snapshot, upgrades, reboots the guest if required\n"
             "and runs its probes. Without --release, Nextcloud and its apps get the publisher's latest signed\n"

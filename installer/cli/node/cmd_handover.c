@@ -25,7 +25,7 @@ static void print(const struct rf_call *call, const rf_node_model *model, const 
 static int print_preview(struct rf_call *call)
 {
     rf_autoprofile rf_profile *profile = NULL;
-    const int code = rf_command_profile(call->words[0], false, &profile);
+    const int code = rf_command_profile(call, call->words[0], false, &profile);
     if (code != RF_OK)
         return code;
     rf_autoproblems rf_problems problems = {0};

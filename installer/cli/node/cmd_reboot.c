@@ -93,7 +93,7 @@ static int reboot_node(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_reboot = {
-    RF_COMMAND("reboot", "[--force] [--json]", reboot_node),
+    RF_OPERATION("reboot", "[--force] [--json]", reboot_node),
     .summary = "reboot the node when that is safe, after moving its HA guests away",
     .help =
         "Refuses while an array is degraded, a backup or export runs, or an update is unfinished. A cluster member\n"

@@ -157,7 +157,7 @@ static int deploy(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_root_deploy = {
-    RF_COMMAND("root deploy", "MEDIUM [--profile FILE] [--again] [--allow-older] [--json]", deploy),
+    RF_OPERATION("root deploy", "MEDIUM [--profile FILE] [--again] [--allow-older] [--json]", deploy),
     .summary = "upgrade the node by deploying an ISO as a new boot environment",
     .help = "MEDIUM is a Richtfest ISO file, a drive (/dev/sr0) or a mounted ISO.\n"
             "The node keeps running until you reboot it. If the new boot environment is not healthy within three "

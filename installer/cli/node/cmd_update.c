@@ -184,7 +184,7 @@ static int maintain(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_update = {
-    RF_COMMAND("update", "[--reboot] [--force] [--json] | --check [--json] | --unattended", maintain),
+    RF_OPERATION("update", "[--reboot] [--force] [--json] | --check [--json] | --unattended", maintain),
     .summary = "install Debian's security updates and point releases, after a snapshot",
     .help = "The node does this every night. Guests keep running unless it reboots. Ctrl-C or a lost connection does\n"
             "not interrupt the installation. If the node does not come up after --reboot, it boots the snapshot.\n"

@@ -52,7 +52,7 @@ static int enroll(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_guest_enroll_keys = {
-    RF_COMMAND("guest enroll-keys", "GUEST --yes [--json]", enroll),
+    RF_OPERATION("guest enroll-keys", "GUEST --yes [--json]", enroll),
     .summary = "add Microsoft's Secure Boot certificates of 2023 to a guest that is off",
     .help = "New guests have them. Suspend BitLocker first, or it asks for its recovery key.\n"
             "Exit status 2: the guest is running, is highly available, or has no Secure Boot.\n",

@@ -200,8 +200,8 @@ const struct rf_subcommand rf_cmd_artefact_list = {
 };
 
 const struct rf_subcommand rf_cmd_artefact_fetch = {
-    RF_COMMAND("artefact fetch",
-               "[--pin] [--artefact-mirror URL] [--artefacts DIR] [--cache DIR] … [NAME… | NAME=VERSION]", fetch),
+    RF_OPERATION("artefact fetch",
+                 "[--pin] [--artefact-mirror URL] [--artefacts DIR] [--cache DIR] … [NAME… | NAME=VERSION]", fetch),
     .summary = "download artefacts into the cache and verify their checksums or signatures",
     .help = "Exit status 3: at least one artefact could not be fetched, or a release was refused.\n",
     ARTEFACT_COMMAND(

@@ -33,7 +33,7 @@ static int build(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_image_build = {
-    RF_COMMAND("image build", "[--output FILE] [--cache DIR] [--mirror URL] [--suite NAME] …", build),
+    RF_OPERATION("image build", "[--output FILE] [--cache DIR] [--mirror URL] [--suite NAME] …", build),
     .summary = "build the ISO: node root file system, guest images, boot loaders and manifest",
     .help = "Requires root. 'richtfest artefact list' shows the artefacts.\n"
             "Exit status 2: this machine lacks tools, free space or the suite's key; all reasons are listed.\n",

@@ -213,7 +213,7 @@ static int run(struct rf_call *call, rf_error **err)
     if (!options.profile)
         return customize(&options, given, NULL, err);
     rf_autoprofile rf_profile *profile = NULL;
-    int code = rf_command_profile(options.profile, true, &profile);
+    int code = rf_command_profile(call, options.profile, true, &profile);
     if (code != RF_OK)
         return code;
     rf_autoproblems rf_problems problems = {0};

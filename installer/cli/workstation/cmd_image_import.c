@@ -69,7 +69,7 @@ static int run(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_image_import = {
-    RF_COMMAND("image import", "[MEDIUM] [--unattended] [--json]", run),
+    RF_OPERATION("image import", "[MEDIUM] [--unattended] [--json]", run),
     .summary = "copy missing guest images from an ISO to the node",
     .help =
         "MEDIUM is an ISO file, a drive or a mounted ISO; the default is the attached ISO. Existing images are kept.\n"

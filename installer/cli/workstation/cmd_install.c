@@ -128,12 +128,13 @@ static int run(struct rf_call *call, rf_error **err)
     rf_autoremote struct rf_remote remote = {.options = options, .timeout = positive(options->timeout, TIMEOUT_MAX)};
     if (parse_destination(&remote, call->words[0], err) < 0 || check_options(&remote, err) < 0)
         return -1;
-    const int code = rf_command_profile(call->words[1], true, &profile);
+    const int code = rf_command_profile(call, call->words[1], true, &profile);
     if (code != RF_OK)
         return code;
     remote.profile = profile;
     remote.profile_path = call->words[1];
     const int outcome = install(&remote, err);
+    call->failure_emitted = remote.failure_shown;
     rf_session_close(&remote.session); /* ends an open progress line */
     if (remote.host_key)
         record_host_key(&remote);
@@ -141,7 +142,7 @@ static int run(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_install = {
-    RF_COMMAND("install", "[USER@]HOST PROFILE [--iso FILE] [--yes | --dry-run] [OPTION…]", run),
+    RF_OPERATION("install", "[USER@]HOST PROFILE [--iso FILE] [--yes | --dry-run] [OPTION…]", run),
     .summary = "install a server over SSH, replacing its rescue system or OS by kexec",
     .help = "The server needs x86-64 Linux, root or passwordless sudo, and about 1.3 GiB of available memory.\n"
             "Repeat the command to resume after an interruption.\n"

@@ -102,7 +102,7 @@ static int run(struct rf_call *call, rf_error **err)
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
     RF_CLEANUP(leave_place) struct place place = {0};
-    int code = rf_command_profile(options->profile, false, &profile);
+    int code = rf_command_profile(call, options->profile, false, &profile);
     if (code != RF_OK)
         return code;
     if (make_place(options->state, &place, err) < 0)
