@@ -8,8 +8,10 @@
 
 #include <curl/curl.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/sysmacros.h>
 
 enum { PROBE_SECONDS = 30, HTTP_OK = 200, HTTP_FORBIDDEN = 403, HTTP_NOT_FOUND = 404 };
@@ -30,6 +32,12 @@ static dev_t file_system_of(const char *path)
     return makedev(status.stx_dev_major, status.stx_dev_minor);
 }
 
+static bool is_in_memory(const char *directory)
+{
+    struct statfs status;
+    return statfs(directory, &status) == 0 && (status.f_type == TMPFS_MAGIC || status.f_type == RAMFS_MAGIC);
+}
+
 bool rf_storage_on_node(const rf_node_model *model, const char *path)
 {
     static const char *const own[] = {"/",    RF_STATE_DIR, RF_STATE_PRIVATE, RF_POOL_DIR,
@@ -39,6 +47,8 @@ bool rf_storage_on_node(const rf_node_model *model, const char *path)
     for (char *slash; !found && (slash = strrchr(above, '/')); *slash = '\0') {
         slash[1] = '\0';
         found = file_system_of(above);
+        if (is_in_memory(above))
+            return true;
     }
     for (size_t i = 0; i < RF_COUNT(own); i++) {
         rf_autofree char *directory = rf_node_path(model, "%s", own[i]);
