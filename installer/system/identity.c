@@ -25,6 +25,7 @@ static const struct {
     {"ca/key.pem", 0600, 0700},
     {"ca/ca.pem", 0644, 0700},
     {"ca/backup/password", 0600, 0700},
+    {"ca/backup/password.before-*", 0600, 0700}, /* a repository that missed a change of the password needs them */
     {"ca/backup/credentials", 0600, 0700},
     {"ca/backup/ssh_key", 0600, 0700},
     {"ca/backup/ssh_key.pub", 0600, 0700},
