@@ -11,7 +11,9 @@
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/series.h"
+#include "postinstall/backup/storage.h"
 #include "postinstall/backup/survey.h"
+#include "postinstall/cluster/update.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/record.h"
 #include "postinstall/model/restoring.h"
@@ -23,6 +25,7 @@
 #include <unistd.h>
 
 #define LOCK_WAIT "--retry-lock=1m"
+#define DAMAGE_REPORTS "damaged_repositories" /* in the bundle's settings: {NODE: repository} */
 #define WAITING "waiting up to two hours for the repository, which another backup job has locked"
 
 enum {
@@ -149,6 +152,41 @@ static bool has_lost_data(const rf_node_model *model)
            json_object_size(json_object_get(findings, "lost"));
 }
 
+static json_t *damage_reports(const rf_cluster *cluster)
+{
+    return cluster ? json_object_get(json_object_get(cluster->shared, "settings"), DAMAGE_REPORTS) : NULL;
+}
+
+int rf_backup_report_damage(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
+{
+    const rf_cluster *cluster = model->cluster;
+    const char *repository = model->profile->backup.repository;
+    if (cluster->state != RF_CLUSTER_MEMBER)
+        return 0;
+    const char *damaged = repository && has_lost_data(model) ? repository : NULL;
+    const char *reported = rf_json_string(damage_reports(cluster), cluster->self->id);
+    if (reported == damaged || rf_same(reported, damaged))
+        return 0;
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:s?}}}", "settings", DAMAGE_REPORTS, cluster->self->id, damaged);
+    return rf_cluster_update(cluster, env->runner, &(struct rf_cluster_update){.patch = patch, .minority = true}, err);
+}
+
+/* Another member that has reported this repository as damaged, or NULL. A local path is each node's own. */
+static const char *reporting_member(const rf_node_model *model)
+{
+    const char *repository = model->profile->backup.repository, *node;
+    json_t *reported;
+    json_object_foreach(*repository == '/' && rf_storage_on_node(model, repository) ? NULL
+                                                                                    : damage_reports(model->cluster),
+                        node, reported)
+    {
+        if (rf_cluster_member(model->cluster, node) && !rf_same(node, model->cluster->self->id) &&
+            rf_same(json_string_value(reported), repository))
+            return node;
+    }
+    return NULL;
+}
+
 int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, rf_error **err)
 {
     const rf_node_model *model = backup->model;
@@ -159,6 +197,10 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
     if (has_lost_data(model))
         return json_object_set_new(
             details, "skipped", json_string("the repository is damaged or has lost backups; see 'richtfest status'"));
+    if (reporting_member(model))
+        return json_object_set_new(
+            details, "skipped",
+            json_sprintf("%s has found the repository damaged; see 'richtfest status' there", reporting_member(model)));
     if (forget_expired(backup, pending, err) < 0)
         return -1;
     if (!rf_exists(pending))

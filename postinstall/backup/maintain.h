@@ -22,3 +22,6 @@ void rf_backup_compare_files(struct rf_backup *backup, bool written);
 
 /* After backups whose files that comparison has not listed: makes its next call check the structure. */
 void rf_backup_forget_files(const rf_node_model *model);
+
+/* On a member: tells the cluster whether this node knows its repository to be damaged, so that no other prunes it. */
+int rf_backup_report_damage(const rf_node_model *model, struct rf_step_env *env, rf_error **err);
