@@ -66,7 +66,7 @@ RECORD(RF_REC_HEALTH, GUEST "health.json", 64 * KIB, 0, OBSERVED, "When the gues
 RECORD(RF_REC_PROBES, GUEST "probes.json", MIB, 0, OBSERVED, "Each probe's history")
 RECORD(RF_REC_OUTAGE, GUEST "outage", 4 * KIB, 0, OBSERVED,
        "The number of consecutive failed checks, and whether they were reported")
-RECORD(RF_REC_OUTAGE_MESSAGE, GUEST "outage-message", 64 * KIB, 0, SHARED | SAVED, "The text of that report")
+RECORD(RF_REC_OUTAGE_MESSAGE, GUEST "outage-message", 64 * KIB, 0, OBSERVED, "The text of that report")
 RECORD(RF_REC_LOGINS, GUEST "logins", 64 * KIB, 0, 0, "Time and result of the last login check")
 RECORD(RF_REC_RENEWAL, GUEST "renewal-warning", 64 * KIB, 0, 0, "The last certificate warning that was reported")
 
@@ -96,6 +96,8 @@ RECORD(RF_REC_SURVEY, STATE "backup/survey.json", 64 * MIB, 0, 0, "The findings 
 RECORD(RF_REC_SURVEY_COPY, STATE "backup/survey-copy.json", 64 * MIB, 0, 0, "The same for the off-site copy")
 RECORD(RF_REC_SURVEY_DAMAGE, STATE "backup/survey-damage.json", 64 * MIB, 0, 0, "The repository is damaged.")
 RECORD(RF_REC_SURVEY_FAILURE, STATE "backup/survey-failure.json", 64 * MIB, 0, 0, "Why it could not be listed")
+RECORD(RF_REC_EXPIRY_CLOCK, STATE "snapshot-clock.json", 4 * KIB, 0, 0,
+       "When snapshots were last checked for expiry, to notice a jump of the clock")
 RECORD(RF_REC_BACKUP_FILES, STATE "backup/files.json", 256 * MIB, 0, 0,
        "The repository's files, to notice those that vanish")
 RECORD(RF_REC_COPY_FILES, STATE "backup/copy-files.json", 256 * MIB, 0, 0, "The same for the off-site copy")

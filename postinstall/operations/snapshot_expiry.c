@@ -7,6 +7,7 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 
 #include <stdio.h>
 
@@ -29,8 +30,26 @@ static int expire(const struct rf_node_guest *guest, rf_runner *runner, time_t n
     return rf_ha_publish(guest->node, runner, name, err);
 }
 
+enum { HOUR = 3600, WEEK = 7 * 24 * HOUR };
+
+/* After a jump of the clock, or a long time without power, nothing expires for a week. */
+static bool clock_is_steady(const rf_node_model *model, time_t now)
+{
+    const struct rf_record record = rf_record(model->root, RF_REC_EXPIRY_CLOCK, NULL);
+    rf_autojson json_t *last = rf_record_load(record);
+    const time_t seen = rf_json_integer(last, "seen", now);
+    const time_t jumped = now - seen > WEEK ? now : rf_json_integer(last, "jumped", 0);
+    rf_autojson json_t *next =
+        json_pack("{s:I,s:I}", "seen", (json_int_t)now, "jumped", (json_int_t)(jumped > now ? 0 : jumped));
+    if (!last || labs(now - seen) > HOUR)
+        rf_record_save(record, next, NULL);
+    return jumped > now || now - jumped > WEEK;
+}
+
 void rf_snapshots_expire(const rf_node_model *model, rf_runner *runner, time_t now)
 {
+    if (!clock_is_steady(model, now))
+        return;
     for (size_t i = 0; i < model->guests_count; i++) {
         rf_autoerror rf_error *why = NULL;
         if (expire(&model->guests[i], runner, now, &why) == 0)
