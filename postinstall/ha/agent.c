@@ -10,7 +10,9 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
+#include "postinstall/model/operation_record.h"
 
 #include <signal.h>
 
@@ -27,6 +29,13 @@ int rf_agent_define(rf_libvirt *libvirt, const struct rf_replica *replica, const
     return rf_definition_restore(libvirt, "", name, err);
 }
 
+/* Its disks may be from two times. Paused, it writes nothing, and the rollback can be repeated on this node. */
+static int boot_unless_half_reverted(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    rf_autojson json_t *record = rf_claim_interrupted(&(rf_node_model){.root = (char *)""}, name);
+    return (rf_operation_of(record) == RF_OP_ROLLBACK ? rf_domain_boot_paused : rf_domain_boot)(libvirt, name, err);
+}
+
 static int boot_from_pool(rf_libvirt *libvirt, const struct rf_replica *replica, rf_error **err)
 {
     const rf_node_model node = {.root = (char *)""};
@@ -34,7 +43,7 @@ static int boot_from_pool(rf_libvirt *libvirt, const struct rf_replica *replica,
         rf_agent_define(libvirt, replica, replica->host, err) < 0)
         return -1;
     rf_disk_replacement_detect(&node, replica->guest, true);
-    return rf_domain_boot(libvirt, replica->guest, err);
+    return boot_unless_half_reverted(libvirt, replica->guest, err);
 }
 
 static int boot(const char *name, unsigned minor, rf_error **err)
@@ -54,7 +63,7 @@ static int boot(const char *name, unsigned minor, rf_error **err)
     if (rf_agent_define(libvirt, &replica, cluster->self->id, err) < 0 ||
         rf_domain_set_disks(libvirt, &replica, true, err) < 0)
         return -1;
-    return rf_domain_boot(libvirt, name, err);
+    return boot_unless_half_reverted(libvirt, name, err);
 }
 
 int rf_agent_start(rf_runner *runner, const char *name, unsigned minor, rf_error **err)

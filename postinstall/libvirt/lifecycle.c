@@ -151,3 +151,16 @@ bool rf_domain_paused(rf_libvirt *libvirt, const char *name)
     int state;
     return domain && virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PAUSED;
 }
+
+int rf_domain_pause(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    return rf_domain_paused(libvirt, name) ? 0 : control(libvirt, name, virDomainSuspend, false, "pause", err);
+}
+
+int rf_domain_boot_paused(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    if (domain && virDomainCreateWithFlags(domain, VIR_DOMAIN_START_PAUSED) < 0)
+        return rf_libvirt_fail(err, "cannot start guest %s", name);
+    return domain ? 0 : -1;
+}

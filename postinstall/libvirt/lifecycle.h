@@ -58,3 +58,9 @@ int rf_domain_mark_off(rf_libvirt *libvirt, const char *name, rf_error **err);
 
 /* Whether the guest's QEMU runs, but its processors are stopped. */
 bool rf_domain_paused(rf_libvirt *libvirt, const char *name);
+
+/* Stops a domain's processors and flushes its disks; succeeds if it does not run. */
+int rf_domain_pause(rf_libvirt *libvirt, const char *name, rf_error **err);
+
+/* Starts the QEMU of a defined domain, which executes nothing until it is resumed. */
+int rf_domain_boot_paused(rf_libvirt *libvirt, const char *name, rf_error **err);

@@ -67,19 +67,16 @@ static int save_deleted(const rf_node_model *model, const char *name, const stru
     return rf_disk_flush(to, err);
 }
 
-/* A deleted file that the guest runs on would vanish with its QEMU. */
+/* A deleted file that the guest runs on would vanish with its QEMU, so that stays, paused, until the file is saved. */
 static int power_off(const rf_node_model *model, const char *name, const struct rf_kept *set, rf_error **err)
 {
-    int deleted[RF_GUEST_DISKS_MAX];
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
-        deleted[i] = rf_overlay_open_deleted(model, name, i);
-    int result = rf_domain_kill(model->libvirt, name, err);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofd int fd = deleted[i];
-        if (fd >= 0 && result == 0)
-            result = save_deleted(model, name, set, i, fd, err);
+        rf_autofd int fd = rf_overlay_open_deleted(model, name, i);
+        if (fd >= 0 &&
+            (rf_domain_pause(model->libvirt, name, err) < 0 || save_deleted(model, name, set, i, fd, err) < 0))
+            return -1;
     }
-    return result;
+    return rf_domain_kill(model->libvirt, name, err);
 }
 
 /* There is no orderly shutdown: it would go on answering on the address that the current guest has. */
