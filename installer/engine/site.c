@@ -195,6 +195,14 @@ static void require_shared_pools(const rf_profile *profile, const rf_machine *ma
     }
 }
 
+static bool lists_guest(const rf_profile *profile, const char *name)
+{
+    for (size_t i = 0; i < profile->guests_count; i++)
+        if (rf_same(profile->guests[i].name, name))
+            return true;
+    return false;
+}
+
 /* Like its own disks, a pool that does not fit stops only a new installation. */
 static void match_pools(struct rf_site *site, const rf_profile *profile, const rf_machine *machine,
                         const struct rf_site_options *options, rf_problems *problems)
@@ -220,7 +228,12 @@ static void match_pools(struct rf_site *site, const rf_profile *profile, const r
         if (asked && kind && stage == RF_PREFLIGHT_NEW_PROFILE && strcmp(kind, rf_pool_kind_name(asked->kind)) != 0)
             rf_problem(problems, "storage.pools",
                        "pool %s is of kind %s, which cannot be changed; add a pool with another name", name, kind);
-        if (guest && stage == RF_PREFLIGHT_NEW_PROFILE && !asked)
+        if (guest && stage == RF_PREFLIGHT_NEW_PROFILE && !asked && !lists_guest(profile, guest))
+            rf_problem(problems, "storage.pools",
+                       "pool %s still has a disk of %s, which is not in this profile; keep the pool, or delete that "
+                       "guest with 'richtfest guest delete %s --with-its-disk', or list it again and move it",
+                       name, guest, guest);
+        else if (guest && stage == RF_PREFLIGHT_NEW_PROFILE && !asked)
             rf_problem(problems, "storage.pools",
                        "pool %s still has a disk of %s; keep the pool, or move the disk with "
                        "'richtfest guest move %s --pool main'",

@@ -143,7 +143,7 @@ int rf_pool_need(struct rf_step_env *env, const rf_node_model *model, const char
                      *has = rf_size_text_versus(ret_share->bytes, bytes);
     return rf_fail(err, RF_FAILED,
                    "at least %s is required, but pool %s has only %s free beyond the reserve for running guests; free "
-                   "up space there ('richtfest guest delete' removes a guest that is no longer needed)",
+                   "up space there, or move another guest with 'richtfest guest move GUEST --pool POOL'",
                    needs, pool, has);
 }
 

@@ -195,6 +195,12 @@ static int draft(struct rf_move *move, rf_error **err)
     if (kind == RF_MOVE_LIVE && subject.standby)
         rf_step_note(move->env, "%s has a copy of %s: --offline would send only the last increment",
                      move->request->target, move->name);
+    if (pools && has_standby_copy(move, guest))
+        rf_step_note(move->env,
+                     "warning: a guest in a pool cannot use its copy on %s, so all data of %s is sent%s, and again "
+                     "afterwards for a new copy",
+                     move->request->target, move->name,
+                     status.active && move->request->offline ? " while it is off" : "");
     rf_uuid_random(id);
     move->ops = rf_move_variant(kind);
     move->journal =
