@@ -80,7 +80,7 @@ enum rf_guest_hint { RF_HINT_LIST, RF_HINT_ADD, RF_HINT_REPLICATION };
 const struct rf_node_guest *rf_find_guest(const rf_node_model *model, const char *name, enum rf_guest_hint hint,
                                           rf_error **err);
 
-/* "richtfest: error: …" on standard error, for a command that goes on. Frees the error, and returns its exit status. */
+/* Prints the error on standard error, for a command that goes on. Frees it, and returns its exit status. */
 int rf_say_error(rf_error *err);
 
 /* Prints the problems on standard error, one line each, and returns `code`. */

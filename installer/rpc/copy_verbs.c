@@ -3,12 +3,13 @@
 
 #include "base/core/memory.h"
 #include "installer/engine/on_node.h"
+#include "installer/jobs/recover_steps.h"
 #include "installer/run/session.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/sync.h"
 #include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/pool.h"
-#include "postinstall/operations/supersede.h"
+#include "postinstall/recovery/local.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/inquiry.h"
@@ -96,10 +97,14 @@ int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result,
 
 int rf_verb_copy_kept(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
-    (void)request;
+    rf_autoonnode struct rf_on_node node = {0};
+    const struct rf_node_guest *guest =
+        *rf_json_field(request->args, "guest") ? open_guest(request, &node, NULL) : NULL;
+    rf_runner *checker = rf_json_true(request->args, "check") ? request->runner : NULL;
     (void)err;
-    *ret_result = json_pack("{s:o,s:o,s:o}", "paths", rf_kept_list("", NULL, RF_KEPT_ANY), "times", rf_kept_times(""),
-                            "copies", rf_copy_points(&(rf_node_model){.root = (char *)""}));
+    *ret_result = json_pack("{s:o,s:o,s:o,s:o*}", "paths", rf_kept_list("", NULL, RF_KEPT_ANY), "times",
+                            rf_kept_times(""), "copies", rf_copy_points(&(rf_node_model){.root = (char *)""}), "sets",
+                            guest ? rf_data_sets(guest, checker, false) : NULL);
     return 0;
 }
 
@@ -126,4 +131,10 @@ int rf_verb_copy_drop(const struct rf_rpc_request *request, json_t **ret_result,
         return -1;
     const bool obsolete = rf_copy_role(guest) == RF_COPY_NONE && rf_same(guest->host, request->caller->id);
     return obsolete ? rf_copy_drop(node.model, guest->asked->name, err) : 0;
+}
+
+int rf_verb_guest_recover(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    (void)ret_result;
+    return rf_recovery_serve(request->args, request->runner, err);
 }

@@ -15,3 +15,6 @@ int rf_verb_copy_kept(const struct rf_rpc_request *request, json_t **ret_result,
 int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_copy_source(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_copy_drop(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
+
+/* See rf_recovery_serve. */
+int rf_verb_guest_recover(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

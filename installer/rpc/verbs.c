@@ -3,6 +3,7 @@
 
 #include "installer/engine/cluster_validate.h"
 #include "installer/engine/on_node.h"
+#include "installer/jobs/recover_steps.h"
 #include "installer/rpc/copy_verbs.h"
 #include "installer/rpc/move_client.h"
 #include "installer/rpc/move_verbs.h"
@@ -67,6 +68,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = RF_COPY_LOST_VERB, .handle = rf_verb_copy_lost},
     {.name = RF_COPY_SOURCE_VERB, .handle = rf_verb_copy_source},
     {.name = RF_COPY_DROP_VERB, .handle = rf_verb_copy_drop},
+    {.name = RF_RECOVER_VERB, .handle = rf_verb_guest_recover},
     {.name = "update-turn", .handle = rf_verb_update_turn},
     {.name = RF_ENFORCE_VERB, .handle = enforce_revocations},
     {.name = RF_LOGIN_VERB, .handle = rf_verb_store_login},

@@ -6,8 +6,10 @@
 #include "base/core/units.h"
 #include "installer/status/disks.h"
 #include "postinstall/libvirt/storage/attached.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/record.h"
+#include "postinstall/recovery/rule.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/orphans.h"
 #include "postinstall/sharing/owner.h"
@@ -119,7 +121,11 @@ static void add_usage(json_t *pool, const struct rf_pool_usage *usage)
 {
     json_object_update_new(pool, json_pack("{s:I,s:I,s:b}", "size", (json_int_t)usage->size, "free",
                                            (json_int_t)usage->free, "degraded", usage->degraded));
-    if (usage->free < usage->size / 100 * (100 - FULL_PERCENT))
+    if (usage->free < usage->size / 100)
+        add_problem(pool, "/space", false,
+                    "is full, which pauses its guests; free up space, or move one with 'sudo richtfest guest move "
+                    "GUEST --pool POOL'");
+    else if (usage->free < usage->size / 100 * (100 - FULL_PERCENT))
         add_problem(pool, "/space", false, "is more than %d %% full", FULL_PERCENT);
     else if (usage->metadata_percent >= FULL_PERCENT)
         add_problem(pool, "/space", false, "has used %u %% of its metadata; see lvmthin(7)", usage->metadata_percent);
@@ -269,10 +275,60 @@ static bool belongs_in(const struct rf_node_guest *guest, const char *pool)
                   : strcmp(rf_profile_disk_pool(guest->asked, 0), pool) == 0 && rf_sharing_check_pool(guest, NULL) < 0;
 }
 
+static void drop_problem(json_t *pool, const char *suffix)
+{
+    json_t *problems = json_object_get(pool, "problems");
+    rf_autofree char *key = rf_format("pool/%s%s", rf_json_field(pool, "name"), suffix);
+    for (size_t i = json_array_size(problems); i-- > 0;)
+        if (rf_json_is(json_array_get(problems, i), "key", key))
+            json_array_remove(problems, i);
+}
+
+/* An image that may be a guest's newest data is no orphan, and must not be advertised for pruning. */
+static void check_surviving(json_t *pool, const rf_node_model *model)
+{
+    json_t *orphans = json_object_get(pool, "orphans");
+    rf_autojson json_t *needed = json_array_size(orphans) ? rf_data_irreplaceable(model) : NULL, *guests = json_array();
+    for (size_t i = json_array_size(orphans); i-- > 0;) {
+        const char *guest = rf_json_string(needed, json_string_value(json_array_get(orphans, i)));
+        if (guest && !rf_json_contains(guests, guest))
+            json_array_append_new(guests, json_string(guest));
+        if (guest)
+            json_array_remove(orphans, i);
+    }
+    if (!json_array_size(orphans))
+        drop_problem(pool, "/orphans");
+    for (size_t i = 0; i < json_array_size(guests); i++) {
+        const char *guest = json_string_value(json_array_get(guests, i));
+        rf_autofree char *suffix = rf_format("/surviving/%s", guest);
+        add_problem(pool, suffix, false,
+                    "has disks of %s that it does not use, and that may be its newest data; see 'sudo richtfest guest "
+                    "recover %s'",
+                    guest, guest);
+    }
+}
+
+/* A failover leaves the disks in the pool main. It is no problem, because an admin's move has the same effect. */
+static void check_placement(json_t *pool, const struct rf_node_guest *guest)
+{
+    const char *name = guest->asked->name, *wanted = rf_json_field(pool, "name");
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 0; rf_guest_is_local(guest) && i < disks.count; i++)
+        if (rf_same(rf_profile_disk_pool(guest->asked, i), wanted) && !rf_same(disks.items[i].pool, wanted) &&
+            rf_image_reachable(disks.items[i].path))
+            json_array_append_new(json_object_get(pool, "notes"),
+                                  json_sprintf("the profile puts disk %zu of %s here, but it is in pool %s; `richtfest "
+                                               "guest move %s --pool %s --disk %zu` moves it",
+                                               i + 1, name, disks.items[i].pool, name, wanted, i + 1));
+}
+
 void rf_pools_check_failover(json_t *pools, const rf_node_model *model)
 {
     for (size_t i = 0; i < json_array_size(pools); i++) {
         json_t *pool = json_array_get(pools, i);
+        check_surviving(pool, model);
+        for (size_t j = 0; !rf_json_true(pool, "shared") && j < model->guests_count; j++)
+            check_placement(pool, &model->guests[j]);
         const bool usable = rf_json_true(pool, "shared") && rf_json_true(pool, "available");
         for (size_t j = 0; usable && j < model->guests_count; j++)
             if (belongs_in(&model->guests[j], rf_json_string(pool, "name")))

@@ -22,6 +22,7 @@ struct rf_backup {
     json_t *snapshots;            /* the same; see rf_restic_snapshots */
     enum rf_backup_access access; /* how and when they were listed */
     double listed;
+    bool offsite; /* see rf_offsite_use */
 };
 
 /* RF_BAD_PROFILE if the profile has no `backup` section. Also fails while an encrypted node is locked. */

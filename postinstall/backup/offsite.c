@@ -408,3 +408,15 @@ json_t *rf_offsite_snapshots(const struct rf_backup *backup, rf_error **err)
     rf_autorestic rf_restic *copy = rf_offsite_open(backup, err);
     return copy ? rf_restic_snapshots(copy, false, err) : NULL;
 }
+
+int rf_offsite_use(struct rf_backup *backup, rf_error **err)
+{
+    rf_restic *copy = rf_backup_prepare(backup, err) < 0 ? NULL : rf_offsite_open(backup, err);
+    if (!copy)
+        return -1;
+    rf_backup_close(backup);
+    backup->restic = copy;
+    backup->offsite = true;
+    backup->snapshots = rf_restic_snapshots(copy, false, err);
+    return backup->snapshots ? 0 : -1;
+}

@@ -26,3 +26,6 @@ bool rf_offsite_behind(const rf_node_model *model);
 
 /* The second repository's snapshots, as rf_restic_snapshots lists them. The caller owns them. */
 json_t *rf_offsite_snapshots(const struct rf_backup *backup, rf_error **err);
+
+/* Makes `backup` read from the second repository instead of the first, for a complete restore. */
+int rf_offsite_use(struct rf_backup *backup, rf_error **err);

@@ -10,7 +10,7 @@ enum { FRESH_SECONDS = 60 };
 int rf_backup_open(struct rf_backup *backup, enum rf_backup_access access, rf_error **err)
 {
     const rf_node_model *model = backup->model;
-    if (backup->snapshots && access <= backup->access && rf_now() - backup->listed < FRESH_SECONDS)
+    if (backup->offsite || (backup->snapshots && access <= backup->access && rf_now() - backup->listed < FRESH_SECONDS))
         return 0;
     json_decref(RF_STEAL(backup->snapshots));
     if (rf_backup_configured(model, err) < 0 || (access == RF_BACKUP_WRITE && rf_backup_writable(model, err) < 0) ||

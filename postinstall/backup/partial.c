@@ -26,9 +26,13 @@ static char *path_of(const rf_node_model *model, const char *name, size_t index,
 
 static char *image_of(const rf_node_model *model, const char *name, size_t index)
 {
-    rf_autofree char *pool = rf_location_of(model->root, name, index);
-    return strcmp(pool, RF_MAIN_POOL) == 0 ? path_of(model, name, index, ".partial")
-                                           : rf_image_hidden_path(model->root, name, index, ".partial");
+    rf_autojson json_t *record = rf_operation_load(model->root, name);
+    rf_autofree char *pool = rf_strdup(json_string_value(json_array_get(json_object_get(record, "pools"), index)))
+                                 ?: rf_location_of(model->root, name, index);
+    rf_autofree char *hidden = rf_image_hidden_path(model->root, name, index, ".partial"),
+                     *image = rf_pool_image(model->root, pool, name, index);
+    return rf_same(pool, RF_MAIN_POOL) ? path_of(model, name, index, ".partial")
+                                       : rf_path_in_directory_of(hidden, image);
 }
 
 char *rf_partial_image(const struct rf_node_guest *guest, size_t index)
@@ -58,7 +62,7 @@ size_t rf_partial_next(const struct rf_node_guest *guest, const char *snapshot, 
     rf_autojson json_t *record = rf_operation_load(guest->node->root, guest->asked->name);
     while (disks--) {
         rf_autofree char *image = rf_partial_image(guest, disks);
-        if (!rf_exists(image))
+        if (!rf_exists(image) && !json_is_string(json_array_get(json_object_get(record, "adopt"), disks)))
             return 0;
     }
     return rf_json_is(record, "snapshot", snapshot) ? (size_t)rf_json_integer(record, "next", 0) : 0;

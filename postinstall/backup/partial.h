@@ -5,7 +5,7 @@
 
 #include "postinstall/backup/context.h"
 
-/* The caller frees it. */
+/* It is in the pool that the record's "pools" names for the disk, or else in the disk's own. The caller frees it. */
 char *rf_partial_image(const struct rf_node_guest *guest, size_t index);
 
 /* Records that the images hold the snapshot's segments below `next`, all flushed. */

@@ -420,9 +420,19 @@ static time_t parse_timestamp(const char *text)
     return timegm(&parts) - offset;
 }
 
+static json_t *split_pools(const char *joined)
+{
+    rf_autofree char *copy = rf_strdup(joined);
+    json_t *pools = json_array();
+    for (char *rest = copy, *pool; (pool = strsep(&rest, "+"));)
+        json_array_append_new(pools, json_string(pool));
+    return pools;
+}
+
 static json_t *describe(const json_t *snapshot)
 {
-    static const char *const keys[] = {"guest", "node", "address", "lineage", "by", "cluster", "epoch", "term"};
+    static const char *const keys[] = {"guest",   "node",  "address", "lineage", "by",
+                                       "cluster", "epoch", "term",    "pools"};
     static const char *const numbers[] = {"epoch", "term"};
     const json_t *tags = json_object_get(snapshot, "tags");
     json_t *entry = json_pack("{s:s,s:I,s:I}", "id", rf_json_string(snapshot, "id"), "time",
@@ -438,6 +448,8 @@ static json_t *describe(const json_t *snapshot)
     for (size_t i = 0; i < RF_COUNT(numbers); i++)
         if (rf_json_string(entry, numbers[i]))
             json_object_set_new(entry, numbers[i], json_integer(strtoll(rf_json_string(entry, numbers[i]), NULL, 10)));
+    if (rf_json_string(entry, "pools"))
+        json_object_set_new(entry, "pools", split_pools(rf_json_string(entry, "pools")));
     return entry;
 }
 

@@ -198,6 +198,10 @@ static int upload_guest(struct run *run, const struct rf_backup_source *source, 
                                        (long long)run->lineage.fork.epoch, (long long)run->lineage.fork.term);
     if (profile->cluster.id)
         rf_append(&tags, ",cluster=%s", profile->cluster.id);
+    rf_autojson json_t *pools = rf_disk_pools(run->guest->node, name);
+    rf_autofree char *joined = rf_json_join(pools, "+");
+    if (joined)
+        rf_append(&tags, ",pools=%s", joined);
     struct upload upload = {.stage = stage,
                             .host = name,
                             .tags = tags,

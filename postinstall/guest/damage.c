@@ -83,6 +83,11 @@ static bool is_marked(const char *image)
     return getxattr(image, MARK, NULL, 0) >= 0 || rf_exists(file);
 }
 
+bool rf_image_damaged(rf_runner *runner, const char *path, bool in_use)
+{
+    return (in_use && is_marked(path)) || examine(runner, path, in_use, NULL) == DAMAGED;
+}
+
 /* The failure stands without a mark. */
 static void set_mark(const char *image, bool marked)
 {

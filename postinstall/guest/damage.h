@@ -13,6 +13,9 @@
 /* Fails if the image does not open, is flagged corrupt or has inconsistent tables. Nobody may be writing to it. */
 int rf_image_require_intact(rf_runner *runner, const char *path, rf_error **err);
 
+/* Whether that check finds damage. Of an image `in_use`, only the header and the mark are read. */
+bool rf_image_damaged(rf_runner *runner, const char *path, bool in_use);
+
 /* Whether the images of guest `name` exist, are intact, and have not been repaired or replaced within the present
  * epoch. Without the guest's claim, another operation's writes can be taken for damage, which costs a full backup. */
 bool rf_images_complete(const rf_node_model *model, rf_runner *runner, const char *name);

@@ -182,7 +182,7 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
                        "the guest's backup, or create an empty one with 'qemu-img create -f qcow2 %s 1M'%s",
                        index + 1, name, path, path, rf_disk_loss_advice(guest));
     }
-    if (defined < 0 || rf_location_assign(guest, index, NULL, true, err) < 0 || refuse_stray(guest, index, err) < 0)
+    if (defined < 0 || rf_location_assign(guest, index, true, err) < 0 || refuse_stray(guest, index, err) < 0)
         return -1;
     rf_autoimage char *new = rf_node_new_image_path(guest->node, name, index);
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);

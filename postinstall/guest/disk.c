@@ -242,7 +242,7 @@ static int copy_base(struct rf_step_env *env, const struct rf_node_guest *guest,
 
 static int create(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
-    if (rf_location_assign(guest, 0, NULL, true, err) < 0)
+    if (rf_location_assign(guest, 0, true, err) < 0)
         return -1;
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     /* A half-written one takes room that the others need. */

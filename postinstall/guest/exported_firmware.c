@@ -39,23 +39,35 @@ static json_t *capture(const rf_node_model *model, const char *name, struct rf_f
     return definition ? rf_firmware_capture(model->libvirt, name, ret_place, err) : NULL;
 }
 
+static int store(rf_runner *runner, const json_t *state, const struct rf_firmware *from, const char *disk,
+                 bool with_tpm, rf_error **err)
+{
+    rf_autofree char *directory = rf_path_beside(disk, "firmware"), *tpm = rf_format("%s/tpm", directory);
+    rf_autofree char *raw = rf_format("%s/nvram.raw", directory);
+    rf_autotemporary char *native = rf_format("%s/nvram", directory);
+    if (rf_remove_tree(directory, err) < 0 || (json_object_size(state) && rf_make_dirs(directory, 0700, err) < 0) ||
+        rf_firmware_write(state, &(struct rf_firmware){native, with_tpm ? tpm : NULL}, err) < 0)
+        return -1;
+    return rf_exists(native) ? convert(runner, strstr(from->nvram, ".qcow2") ? "qcow2" : "raw", native, "raw", raw, err)
+                             : 0;
+}
+
 int rf_exported_firmware_write(rf_runner *runner, const rf_node_model *model, const char *name, const char *disk,
                                bool with_tpm, rf_error **err)
 {
     rf_autofirmware struct rf_firmware own = {0};
     rf_autojson json_t *state = capture(model, name, &own, err);
-    rf_autofree char *directory = rf_path_beside(disk, "firmware"), *tpm = rf_format("%s/tpm", directory);
-    rf_autofree char *raw = rf_format("%s/nvram.raw", directory);
-    rf_autotemporary char *native = rf_format("%s/nvram", directory);
-    if (!state || rf_remove_tree(directory, err) < 0)
+    if (!state)
         return -1;
-    if (json_object_size(state) && rf_make_dirs(directory, 0700, err) < 0)
-        return -1;
-    if (rf_firmware_write(state, &(struct rf_firmware){native, with_tpm ? tpm : NULL}, err) < 0 ||
-        (rf_exists(native) &&
-         convert(runner, strstr(own.nvram, ".qcow2") ? "qcow2" : "raw", native, "raw", raw, err) < 0))
+    if (store(runner, state, &own, disk, with_tpm, err) < 0)
         return rf_wrap(err, "cannot export the firmware state of %s", name);
     return own.tpm && !with_tpm;
+}
+
+int rf_exported_firmware_copy(rf_runner *runner, const struct rf_firmware *from, const char *disk, rf_error **err)
+{
+    rf_autojson json_t *state = rf_firmware_read(from, err);
+    return state ? store(runner, state, from, disk, true, err) : -1;
 }
 
 json_t *rf_exported_firmware_read(const struct rf_node_guest *guest, const char *disk, rf_error **err)

@@ -13,6 +13,9 @@
 int rf_exported_firmware_write(rf_runner *runner, const rf_node_model *model, const char *name, const char *disk,
                                bool with_tpm, rf_error **err);
 
+/* The same with the state that is stored in `from`. */
+int rf_exported_firmware_copy(rf_runner *runner, const struct rf_firmware *from, const char *disk, rf_error **err);
+
 /* The parts beside `disk` that the guest can use, in firmware.h's form; empty if there are none. The caller owns it. */
 json_t *rf_exported_firmware_read(const struct rf_node_guest *guest, const char *disk, rf_error **err);
 

@@ -77,7 +77,12 @@ int rf_kept_describe_as(const struct rf_kept *set, const char *boot, const struc
                         const struct rf_firmware *firmware, rf_error **err)
 {
     rf_autofree char *disk = rf_kept_path(set, boot, 0), *record = rf_path_beside(disk, RF_LINEAGE_FILE);
-    (void)firmware;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autoerror rf_error *why = NULL;
+    if (rf_exported_firmware_copy(runner, firmware, disk, &why) < 0) { /* a damaged copy must remain replaceable */
+        rf_autofree char *text = rf_error_text(why);
+        fprintf(stderr, "richtfest: warning: %s is kept without its UEFI variables or TPM state: %s\n", disk, text);
+    }
     return rf_lineage_save(lineage, set->name, record, err);
 }
 
@@ -103,19 +108,18 @@ json_t *rf_kept_store(const struct rf_kept *set, const struct rf_guest_disks *di
 void rf_kept_bring_back(const struct rf_kept *set, const struct rf_guest_disks *disks)
 {
     for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
-        rf_autofree char *kept = rf_kept_path(set, disks->items[i].image, i);
-        if (rf_exists(kept))
+        rf_autofree char *kept = disks->items[i].image ? rf_kept_path(set, disks->items[i].image, i) : NULL;
+        if (kept && rf_exists(kept))
             rf_disk_place(kept, disks->items[i].image, NULL);
     }
 }
 
 /* Lists the unrecorded images that have the names of the guest's new disks. */
-static int find_strays(const struct rf_node_guest *guest, const char *pool, struct rf_guest_disks *strays,
-                       rf_error **err)
+static int find_strays(const struct rf_node_guest *guest, struct rf_guest_disks *strays, rf_error **err)
 {
     for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
         rf_autofree char *former = NULL;
-        if (rf_location_find_stray(guest, i, pool, &strays->items[i].image, &former, err) < 0)
+        if (rf_location_find_stray(guest, i, &strays->items[i].image, &former, err) < 0)
             return -1;
         if (former && !rf_exists(strays->items[i].image))
             fprintf(stderr,
@@ -125,11 +129,11 @@ static int find_strays(const struct rf_node_guest *guest, const char *pool, stru
     return 0;
 }
 
-int rf_kept_make_way(const struct rf_node_guest *guest, const char *pool, rf_error **err)
+int rf_kept_make_way(const struct rf_node_guest *guest, rf_error **err)
 {
     const struct rf_kept set = rf_kept_new(guest->node, guest->asked->name, RF_KEPT_REPLACED);
     rf_autodisks struct rf_guest_disks strays = {0};
-    if (find_strays(guest, pool, &strays, err) < 0)
+    if (find_strays(guest, &strays, err) < 0)
         return -1;
     rf_autojson json_t *kept = rf_kept_store(&set, &strays, RF_KEPT_BOOT_FIRST, err);
     rf_autofree char *list = rf_json_join(kept, ", ");
@@ -138,7 +142,7 @@ int rf_kept_make_way(const struct rf_node_guest *guest, const char *pool, rf_err
                 "richtfest: warning: disks of %s existed already and may have newer data; they are kept as %s\n",
                 set.name, list);
     for (size_t i = 0; kept && i < rf_guest_disk_count(guest); i++)
-        if (rf_location_assign(guest, i, pool, false, err) < 0)
+        if (rf_location_assign(guest, i, false, err) < 0)
             return -1;
     return kept ? 0 : -1;
 }

@@ -59,9 +59,8 @@ json_t *rf_kept_store(const struct rf_kept *set, const struct rf_guest_disks *di
 /* Gives the set's images the names of `disks` again, where possible. */
 void rf_kept_bring_back(const struct rf_kept *set, const struct rf_guest_disks *disks);
 
-/* Records the pools of a guest that is restored or imported; `pool` overrides the profile's, and may be NULL.
- * Unrecorded images that are in the way become a kept set. */
-int rf_kept_make_way(const struct rf_node_guest *guest, const char *pool, rf_error **err);
+/* Records the pools of a guest that is imported. Unrecorded images that are in the way become a kept set. */
+int rf_kept_make_way(const struct rf_node_guest *guest, rf_error **err);
 
 /* The kept images in the available pools, of guest `name` or with NULL of all, as an array that the caller owns. */
 json_t *rf_kept_list(const char *root, const char *name, enum rf_kept_cause cause);

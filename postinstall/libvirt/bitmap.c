@@ -52,6 +52,8 @@ static json_t *find_stored(rf_runner *runner, const char *disk, rf_error **err)
 
 static json_t *find(rf_runner *runner, virDomainPtr domain, const char *disk, rf_error **err)
 {
+    if (!domain)
+        return find_stored(runner, disk, err);
     const int active = rf_domain_active(domain, err);
     return active < 0 ? NULL : active ? find_live(domain, disk, err) : find_stored(runner, disk, err);
 }
@@ -102,4 +104,9 @@ int rf_bitmaps_remove_all(rf_runner *runner, rf_libvirt *libvirt, const char *na
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, err) : -1;
+}
+
+int rf_bitmaps_remove_stored(rf_runner *runner, const char *image, rf_error **err)
+{
+    return rf_bitmaps_remove(runner, NULL, image, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, err);
 }

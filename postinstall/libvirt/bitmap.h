@@ -26,3 +26,6 @@ int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, 
 
 /* Removes all of ours from a disk of the guest `name`, so the next backup and replication read the whole disk. */
 int rf_bitmaps_remove_all(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err);
+
+/* The same for an image that no domain has. */
+int rf_bitmaps_remove_stored(rf_runner *runner, const char *image, rf_error **err);

@@ -55,7 +55,8 @@ json_t *rf_claim_interrupted(const rf_node_model *model, const char *name)
         return NULL;
     const enum rf_operation operation = rf_operation_of(record);
     rf_autofree char *holder = operation < RF_OPERATIONS ? rf_claim_holder(model, name, operation) : NULL;
-    return record && !holder ? rf_operation_load(model->root, name) : NULL;
+    rf_autofree char *recovery = record && !holder ? rf_claim_holder(model, name, RF_OP_RECOVER) : NULL;
+    return record && !holder && !recovery ? rf_operation_load(model->root, name) : NULL;
 }
 
 void rf_obstacle_clear(struct rf_obstacle *obstacle)

@@ -80,7 +80,8 @@ json_t *rf_location_pools(const char *root, const char *name)
     json_t *pools = json_array();
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *number = rf_format("%zu", i + 1);
-        json_array_append_new(pools, json_string(!recorded ? UNREADABLE : rf_json_string(recorded, number) ?: RF_MAIN_POOL));
+        const char *pool = rf_json_string(recorded, number) ?: RF_MAIN_POOL;
+        json_array_append_new(pools, json_string(recorded ? pool : UNREADABLE));
     }
     return pools;
 }
@@ -179,21 +180,19 @@ int rf_location_forget(const char *root, const char *name, const char *pool, rf_
 }
 
 /* A guest that was moved into or out of a shared pool keeps its disks together. */
-static char *pool_for_new_disk(const struct rf_node_guest *guest, size_t index, const char *pool)
+static char *pool_for_new_disk(const struct rf_node_guest *guest, size_t index)
 {
     rf_autofree char *shared = rf_location_shared(guest->node->root, guest->asked->name);
-    if (pool)
-        return rf_strdup(pool);
     if (index && (shared || rf_profile_guest_shared(guest->node->profile, guest->asked)))
         return rf_location_of(guest->node->root, guest->asked->name, 0);
     return rf_strdup(rf_profile_disk_pool(guest->asked, index));
 }
 
-int rf_location_find_stray(const struct rf_node_guest *guest, size_t index, const char *pool, char **ret_image,
-                           char **ret_stray, rf_error **err)
+int rf_location_find_stray(const struct rf_node_guest *guest, size_t index, char **ret_image, char **ret_stray,
+                           rf_error **err)
 {
     const char *root = guest->node->root, *name = guest->asked->name;
-    rf_autofree char *wanted = pool_for_new_disk(guest, index, pool);
+    rf_autofree char *wanted = pool_for_new_disk(guest, index);
     rf_autofree char *now = rf_location_of(root, name, index), *present = rf_pool_image(root, now, name, index);
     struct rf_replica replica;
     if (is_main(wanted) || !is_main(now) || rf_exists(present) ||
@@ -202,21 +201,22 @@ int rf_location_find_stray(const struct rf_node_guest *guest, size_t index, cons
     if (rf_pool_require(root, wanted, err) < 0)
         return rf_wrap(err, "cannot create disk %zu of %s", index + 1, name);
     *ret_image = rf_pool_image(root, wanted, name, index);
-    return rf_image_find_former(*ret_image, ret_stray, err);
+    rf_autojson json_t *formers = rf_image_formers(*ret_image, err);
+    *ret_stray = rf_strdup(json_string_value(json_array_get(formers, 0)));
+    return formers ? 0 : -1;
 }
 
-int rf_location_assign(const struct rf_node_guest *guest, size_t index, const char *pool, bool refuse_stray,
-                       rf_error **err)
+int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool refuse_stray, rf_error **err)
 {
     rf_autofree char *image = NULL, *stray = NULL;
-    if (rf_location_find_stray(guest, index, pool, &image, &stray, err) < 0)
+    if (rf_location_find_stray(guest, index, &image, &stray, err) < 0)
         return -1;
     rf_autofree char *wanted = image ? rf_pool_of_path(image) : NULL;
     if (stray && refuse_stray)
         return rf_fail(err, RF_FAILED,
-                       "%s exists, but this node has no record of it; import it with 'richtfest guest import', or "
-                       "delete it with 'richtfest pool prune %s'",
-                       stray, wanted);
+                       "%s exists, but this node has no record of it; use it with 'richtfest guest recover %s', or "
+                       "delete it with 'richtfest pool prune %s --discard-newer'",
+                       stray, guest->asked->name, wanted);
     return wanted ? rf_location_set(guest->node->root, guest->asked->name, index, wanted, err) : 0;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * In which pool each disk of a guest is. RF_STATE_LOCATIONS/GUEST.json is {"format": 1, "pools": {DISK NUMBER: POOL}},
- * and lists only disks outside RF_MAIN_POOL. It belongs to this node: no backup, export or cluster state has it.
+ * and lists only disks outside RF_MAIN_POOL. It belongs to this node: no export or cluster state has it.
  * `root` is the model's. The caller frees every result.
  */
 #pragma once
@@ -43,14 +43,13 @@ int rf_location_forget(const char *root, const char *name, const char *pool, rf_
 /* The same, but the binding stays: the guest's definition still leads into the pool, which may return. */
 int rf_location_drop(const char *root, const char *name, const char *pool, rf_error **err);
 
-/* For a disk that has no place yet and is to be created outside the main pool, in `pool` or with NULL the profile's:
+/* For a disk that has no place yet and is to be created outside the main pool:
  * its future image, and the unrecorded image or volume that is in its way. Both stay NULL otherwise. */
-int rf_location_find_stray(const struct rf_node_guest *guest, size_t index, const char *pool, char **ret_image,
-                           char **ret_stray, rf_error **err);
+int rf_location_find_stray(const struct rf_node_guest *guest, size_t index, char **ret_image, char **ret_stray,
+                           rf_error **err);
 
 /* Before a disk is created: records that pool. */
-int rf_location_assign(const struct rf_node_guest *guest, size_t index, const char *pool, bool refuse_stray,
-                       rf_error **err);
+int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool refuse_stray, rf_error **err);
 
 /* `path`'s file name in the directory of `other`. Pure. */
 char *rf_path_in_directory_of(const char *path, const char *other);

@@ -24,6 +24,7 @@ enum rf_operation {
     RF_OP_MOVE,
     RF_OP_FAILOVER,
     RF_OP_ABANDON,
+    RF_OP_RECOVER, /* it runs a restore, import or failover, whose record it leaves */
     RF_OPERATIONS
 };
 

@@ -127,8 +127,14 @@ char *rf_operation_advice(const char *name, const json_t *record)
             "the record of an operation on %s is damaged or from a newer release; check the guest's disks, "
             "then run 'richtfest guest abandon %s'",
             name, name);
+    if (json_object_get(record, "recover"))
+        return rf_format("the recovery of %s has not finished; repeat 'richtfest guest recover %s', or give it up with "
+                         "'richtfest guest abandon %s'",
+                         name, name, name);
     if (rf_operation_scheduled(record))
-        return rf_format("%s waits for its restore from a backup; 'richtfest apply --node' runs it", name);
+        return rf_format("%s waits for its restore from a backup; 'richtfest apply --node' runs it, and 'richtfest "
+                         "guest recover %s' shows all its data",
+                         name, name);
     if (operation == RF_OP_UPGRADE)
         return rf_format(
             "the upgrade of %s has not finished; repeat 'richtfest guest upgrade %s', undo it with 'richtfest "

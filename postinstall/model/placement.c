@@ -62,7 +62,9 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
             return rf_format("%s belongs to cluster %s, from which this node was removed", name, cluster->id);
         if (!rf_cluster_member(cluster, host))
             return rf_format("%s is placed on node %s, which has not joined yet", name, host);
-        return rf_format("%s is on node %s; run the command there", name, host);
+        return rf_format(
+            "%s is on node %s; run the command there, or `richtfest guest recover --from %s` if that node is lost",
+            name, host, host);
     case RF_GUEST_MOVING:
         return rf_format("%s is being moved; see `richtfest status --cluster`", name);
     case RF_GUEST_HA:
@@ -82,17 +84,9 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
             return rf_format(
                 "%s has its disks again, but the cluster has not recorded that yet; run `richtfest cluster sync`",
                 name);
-        if (rf_cluster_entry(cluster, name).pool)
-            return rf_format("%s has lost its node, but had its disks in the shared pool %s; run `richtfest guest "
-                             "failover %s`, and restore its backup only if that fails",
-                             name, rf_cluster_entry(cluster, name).pool, name);
-        if (rf_cluster_entry(cluster, name).standby)
-            return rf_format("%s has no disk on this node; run `richtfest guest failover %s` on the node that has its "
-                             "copy, or restore its backup with `richtfest backup restore %s`",
-                             name, name, name);
-        return rf_format("the disk of %s was lost with its former node; restore its backup with `richtfest backup "
-                         "restore %s` or an export with `richtfest guest import %s FILE`, or give it up with "
-                         "`richtfest guest delete %s --with-its-disk`",
+        return rf_format("the disk of %s was lost with its former node; `richtfest guest recover %s` finds its newest "
+                         "data, `richtfest guest import %s FILE` reads an export, and `richtfest guest delete %s "
+                         "--with-its-disk` gives it up",
                          name, name, name, name);
     default:
         return NULL;

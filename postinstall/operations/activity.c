@@ -94,8 +94,9 @@ static char *missing_disk(const rf_node_model *model, const char *name)
     for (size_t i = 0; i < json_array_size(namesakes); i++)
         if (strcmp(json_string_value(json_array_get(namesakes, i)), path) != 0) /* a link to a missing volume */
             other = json_string_value(json_array_get(namesakes, i));
-    return rf_format("the disk %s of %s is missing%s%s; see " RF_DOCS "/reference/operations.md#damaged-disks", path,
-                     name, other ? ", but another pool has " : "", other ?: "");
+    return rf_format("the disk %s of %s is missing%s%s; run 'richtfest guest recover %s', or see " RF_DOCS
+                     "/reference/operations.md#damaged-disks",
+                     path, name, other ? ", but another pool has " : "", other ?: "", name);
 }
 
 static void add_damage(json_t *status, const rf_node_model *model, const char *name)

@@ -35,16 +35,21 @@ int rf_clone_check(const struct rf_node_guest *source, const struct rf_node_gues
     return 0;
 }
 
-int rf_clone_begin(const struct rf_node_guest *source, struct rf_lock *ret_lock, rf_error **err)
+int rf_clone_reserve(const rf_node_model *model, struct rf_lock *ret_lock, rf_error **err)
 {
-    rf_autofree char *directory = directory_of(source->node);
-    if (!rf_guest_settled(source))
-        return rf_fail(err, RF_FAILED, "%s has no system to copy yet", source->asked->name);
+    rf_autofree char *directory = directory_of(model);
     const int taken =
-        rf_record_try_lock(rf_record(source->node->root, RF_LOCK_CLONE, NULL), "richtfest guest clone", ret_lock, err);
+        rf_record_try_lock(rf_record(model->root, RF_LOCK_CLONE, NULL), "richtfest guest clone", ret_lock, err);
     if (taken <= 0)
         return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another clone is being made; wait until it has finished");
     return rf_remove_tree(directory, err) < 0 ? -1 : rf_make_dirs(directory, 0711, err);
+}
+
+int rf_clone_begin(const struct rf_node_guest *source, struct rf_lock *ret_lock, rf_error **err)
+{
+    if (!rf_guest_settled(source))
+        return rf_fail(err, RF_FAILED, "%s has no system to copy yet", source->asked->name);
+    return rf_clone_reserve(source->node, ret_lock, err);
 }
 
 int rf_clone_export(rf_runner *runner, const struct rf_node_guest *source, char **ret_omitted, rf_error **err)

@@ -13,6 +13,9 @@
 int rf_clone_check(const struct rf_node_guest *source, const struct rf_node_guest *copy, rf_error **err);
 
 /* Takes the lock that allows one clone at a time, and empties the directory, which a killed clone may have left. */
+int rf_clone_reserve(const rf_node_model *model, struct rf_lock *ret_lock, rf_error **err);
+
+/* The same, unless the guest has nothing to copy. */
 int rf_clone_begin(const struct rf_node_guest *source, struct rf_lock *ret_lock, rf_error **err);
 
 /* Under the claim RF_OP_EXPORT. *ret_omitted names the added devices that the copy lacks, or is NULL; the caller frees

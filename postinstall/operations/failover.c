@@ -2,16 +2,12 @@
 #include "postinstall/operations/failover.h"
 
 #include "base/core/file.h"
-#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/admission/require.h"
 #include "postinstall/backup/conflict.h"
-#include "postinstall/backup/offsite.h"
-#include "postinstall/backup/open.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
-#include "postinstall/backup/series.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/state.h"
@@ -30,14 +26,11 @@
 #include "postinstall/model/newest.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
-#include "postinstall/operations/kept_disks.h"
 #include "postinstall/operations/rollback.h"
-#include "postinstall/operations/supersede.h"
+#include "postinstall/recovery/rule.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
-#include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/record.h"
-#include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
 #include "postinstall/replication/stale.h"
 #include "postinstall/sharing/follow.h"
@@ -70,80 +63,30 @@ char *rf_point_age_text(const json_t *point)
     return rf_format("%s (%s old)", date, age);
 }
 
-/* A guest that was deleted or created again no longer has the lineage of its copy. */
-static struct rf_series series_of_copy(const struct rf_node_guest *guest, const json_t *point)
+static struct rf_incoming incoming_copy(const json_t *point)
 {
-    struct rf_series series = rf_series_of(guest->node, guest);
-    const char *lineage = rf_json_string(point, "lineage");
-    if (lineage && !rf_same(lineage, series.lineage.id)) {
-        series.lineage = rf_lineage_named(lineage);
-        series.lineage.fork = rf_fork_of(point);
-    }
-    return series;
-}
-
-/* The guest was created again or imported after the copy's last transfer, and has been backed up since. */
-static char *backup_of_later_disk(const struct rf_series *series, const json_t *snapshots, const json_t *point)
-{
-    for (size_t i = json_array_size(snapshots); i-- > 0;) {
-        const json_t *other = json_array_get(snapshots, i);
-        if (!rf_series_names(series, other) || !rf_json_string(other, "lineage") || rf_series_owns(series, other) ||
-            rf_series_foreign(series, other) || rf_snapshot_future(other) ||
-            rf_version_of(other).time <= rf_version_of(point).time)
-            continue;
-        rf_autofree char *date = rf_date_text(rf_version_of(other).time);
-        return rf_format("the copy is of an earlier disk of %s, and backup %.8s of %s is newer; 'richtfest backup "
-                         "restore %s --at %.8s' returns to that backup",
-                         series->name, rf_json_string(other, "id"), date, series->name, rf_json_string(other, "id"));
-    }
-    return NULL;
-}
-
-/* The first repository may have lost it, or be unreachable with the host's site. */
-static char *backup_off_site(const struct rf_backup *backup, const struct rf_series *series, const json_t *point)
-{
-    const bool exists = backup->restic && backup->model->profile->backup.copy.repository;
-    rf_autojson json_t *copied = exists ? rf_offsite_snapshots(backup, NULL) : NULL;
-    const json_t *newest = rf_series_newest(series, copied, 0), *first = rf_series_newest(series, backup->snapshots, 0);
-    if (!newest || !rf_version_newer(rf_version_of(newest), rf_version_of(point)) ||
-        (first && !rf_version_newer(rf_version_of(newest), rf_version_of(first))))
-        return NULL;
-    rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
-    return rf_format(
-        "backup %.8s of %s is newer than the copy, and can be restored only from the off-site copy (see " RF_DOCS
-        "/how-to/backup.md#keep-an-off-site-copy)",
-        rf_json_string(newest, "id"), date);
+    return (struct rf_incoming){"the copy", rf_json_string(point, "lineage"), rf_version_of(point),
+                                .kind = RF_INCOMING_COPY};
 }
 
 char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point, bool if_unsure)
 {
-    const char *name = guest->asked->name;
     rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autobackup struct rf_backup backup = {.env = &(struct rf_step_env){.runner = runner}, .model = guest->node};
-    if (!guest->node->profile->backup.repository)
-        return NULL;
-    const struct rf_series series = series_of_copy(guest, point);
-    const bool opened = rf_backup_open(&backup, RF_BACKUP_READ, NULL) == 0;
-    char *off_site = backup_off_site(&backup, &series, point);
-    if (off_site)
-        return off_site;
-    if (!opened)
-        return if_unsure ? rf_format("the repository cannot be opened, and may have a newer backup of %s", name) : NULL;
-    const json_t *newest = rf_series_newest(&series, backup.snapshots, 0);
-    char *later_disk = backup_of_later_disk(&series, backup.snapshots, point);
-    if (later_disk || !newest || !rf_series_owns(&series, newest) ||
-        !rf_version_newer(rf_version_of(newest), rf_version_of(point)))
-        return later_disk;
-    rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
-    return rf_format("backup %.8s of %s is newer than the copy, and is kept %s; after the failover, 'richtfest "
-                     "backup restore %s --at %.8s' returns to it",
-                     rf_json_string(newest, "id"), date,
-                     series.profile->backup.prune == RF_PRUNE_NODE ? "for 30 days" : "until it is pruned elsewhere",
-                     name, rf_json_string(newest, "id"));
+    const char *name = guest->asked->name;
+    const struct rf_incoming copy = incoming_copy(point);
+    rf_autojson json_t *found = rf_data_search(&(struct rf_step_env){.runner = runner}, guest,
+                                               &(struct rf_search){.places = RF_SEARCH_BACKUPS}, NULL);
+    char *newer = rf_data_objection(found, guest, &copy, false);
+    if (newer)
+        rf_append(&newer, "; it is kept %s, and 'richtfest guest recover %s' can return to it",
+                  guest->node->profile->backup.prune == RF_PRUNE_NODE ? "for 30 days" : "until it is pruned elsewhere",
+                  name);
+    if (newer || !if_unsure || !rf_data_silent(found, "repository", NULL))
+        return newer;
+    return rf_format("the repository cannot be opened, and may have a newer backup of %s", name);
 }
 
-/* The guest's host, or its former one after an interrupted failover, if that is another member and does not answer. */
-static const struct rf_cluster_member *silent_host(const struct rf_node_guest *guest, const json_t *answers)
+const struct rf_cluster_member *rf_failover_silent_host(const struct rf_node_guest *guest, const json_t *answers)
 {
     const rf_cluster *cluster = guest->node->cluster;
     const json_t *entry = rf_cluster_guest(cluster, guest->asked->name);
@@ -167,21 +110,21 @@ static int check_placement(const struct rf_node_guest *guest, const struct rf_fa
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s was being moved to %s and may be running there; run 'richtfest cluster sync' there", name,
                        target);
+    if (options->planned)
+        return 0;
     const bool reachable = rf_same(host, self) || (host && rf_rpc_result(answers, host));
     if (rf_cluster_entry(cluster, name).pool && reachable && !entry.lost)
         return rf_fail(err, RF_BAD_MACHINE, "%s, the host of %s, is running; 'richtfest guest move' moves the guest",
                        host, name);
     if (rf_same(host, self) && !rf_cluster_entry(cluster, name).pool && rf_exists(disks.items[0].image))
         return rf_fail(err, RF_BAD_MACHINE,
-                       "%s is on this node already; to replace it with the copy, first save what you need of its "
-                       "disks, then run 'richtfest guest delete %s "
-                       "--with-its-disk'",
+                       "%s is on this node already; 'richtfest guest recover %s' can replace its disks with the copy, "
+                       "and keeps them",
                        name, name);
     if (host && rf_rpc_result(answers, host) && !entry.lost)
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s, the host of %s, is running; 'richtfest guest move %s %s --offline' loses no writes; if the "
-                       "disks there are damaged, save what you need of them, then run 'richtfest guest delete %s "
-                       "--with-its-disk' on %s",
+                       "disks there are damaged, run 'richtfest guest recover %s' on %s",
                        host, name, name, self, name, host);
     return 0;
 }
@@ -201,16 +144,17 @@ static int check_own_guests(const struct rf_node_guest *guest, const json_t *ans
             rf_same(rf_guest_entry_of(entry).host, cluster->self->id))
             return rf_fail(err, RF_BAD_MACHINE,
                            "this node has booted alone and also hosts %s; if that has not failed over meanwhile, run "
-                           "'richtfest cluster confirm' first",
+                           "'richtfest cluster confirm' first, or use 'richtfest guest recover'",
                            name);
     }
     return 0;
 }
 
-static int check_members(const struct rf_node_guest *guest, const json_t *answers, rf_error **err)
+static int check_members(const struct rf_node_guest *guest, const struct rf_failover_options *options, rf_error **err)
 {
+    const json_t *answers = options->answers;
     const rf_cluster *cluster = guest->node->cluster;
-    const struct rf_cluster_member *off = silent_host(guest, answers), *leader = cluster->leader;
+    const struct rf_cluster_member *off = rf_failover_silent_host(guest, answers), *leader = cluster->leader;
     rf_autoerror rf_error *why = NULL;
     const char *id;
     json_t *answer;
@@ -224,7 +168,7 @@ static int check_members(const struct rf_node_guest *guest, const json_t *answer
         return rf_fail(err, RF_BAD_MACHINE, "the leader %s does not answer; run 'richtfest cluster takeover' first",
                        leader->id);
     if (rf_cluster_majority(cluster, answers, off ? off->id : NULL, &why) == 0)
-        return check_own_guests(guest, answers, err);
+        return options->planned ? 0 : check_own_guests(guest, answers, err);
     rf_autofree char *text = rf_error_text(why);
     return rf_fail(err, RF_BAD_MACHINE, "%s; start more nodes, or remove those that are lost", text);
 }
@@ -232,9 +176,9 @@ static int check_members(const struct rf_node_guest *guest, const json_t *answer
 int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, const struct rf_failover_options *options,
                       rf_error **err)
 {
-    const struct rf_cluster_member *off = silent_host(guest, options->answers);
+    const struct rf_cluster_member *off = rf_failover_silent_host(guest, options->answers);
     rf_autofree char *age = rf_point_age_text(point);
-    if (check_placement(guest, options, err) < 0 || check_members(guest, options->answers, err) < 0)
+    if (check_placement(guest, options, err) < 0 || check_members(guest, options, err) < 0)
         return -1;
     if (guest->asked->bridge && !guest->bridge) /* its own profile counts: this node may not have recorded it yet */
         return rf_fail(err, RF_BAD_MACHINE,
@@ -258,39 +202,24 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
                    guest->asked->name, age, newer ?: "", newer ? "; " : "", off->id);
 }
 
-/* After an interrupted failover, the former host is recorded as the standby. */
-static bool is_next_standby(const struct rf_node_guest *guest, const char *node)
+/* A former standby has its copy until it learns that the next one has a newer one. Disks that were left behind count
+ * only for a `lost` guest: otherwise its host has had them, or newer ones. */
+static int check_other_data(const struct failover *failover, rf_runner *runner, bool lost, rf_error **err)
 {
-    const struct rf_guest_entry entry = rf_cluster_entry(guest->node->cluster, guest->asked->name);
-    if (rf_same(node, entry.host) || rf_same(node, entry.former))
-        return false;
-    return rf_same(node, entry.standby ?: guest->asked->replicate.to);
-}
-
-/* A former standby has its copy until it learns that the next one has a newer one. */
-static int check_other_copies(const struct failover *failover, rf_runner *runner, rf_error **err)
-{
-    const char *lineage = rf_json_string(failover->point, "lineage"), *node;
-    json_t *other;
-    if (failover->options->discard_newer)
+    const struct rf_search search = {RF_SEARCH_MEMBERS | (lost ? RF_SEARCH_POOLS : 0),
+                                     .answers = failover->options->answers};
+    struct rf_incoming copy = incoming_copy(failover->point);
+    rf_autojson json_t *found = rf_data_search(&(struct rf_step_env){.runner = runner}, failover->guest, &search, NULL);
+    copy.only_copies = !lost;
+    rf_autofree char *newer = rf_data_objection(found, failover->guest, &copy, false)
+                                  ?: lost ? rf_data_unretired(failover->guest, &copy)
+                                          : NULL;
+    if (!newer)
         return 0;
-    rf_autojson json_t *copies = rf_copies_locate(failover->guest, runner, failover->options->answers);
-    json_object_foreach(copies, node, other)
-    {
-        if (json_is_null(other) && is_next_standby(failover->guest, node))
-            return rf_fail(
-                err, RF_BAD_MACHINE,
-                "cannot ask the standby %s, which may have a newer copy of %s; start it, or add --" RF_DISCARD_NEWER,
-                node, failover->name);
-        const struct rf_version theirs = rf_version_of(other), ours = rf_version_of(failover->point);
-        const bool same_disk = rf_same(rf_json_string(other, "lineage"), lineage);
-        if (!json_object_get(other, "damaged") &&
-            (same_disk ? rf_version_newer(theirs, ours) : theirs.time > ours.time))
-            return rf_fail(err, RF_BAD_MACHINE,
-                           "%s has a newer copy of %s; run the command there, or add --" RF_DISCARD_NEWER, node,
-                           failover->name);
-    }
-    return 0;
+    return rf_fail(
+        err, RF_BAD_MACHINE,
+        "%s; 'richtfest guest recover %s' offers the newest data; to fail over all the same, add --" RF_DISCARD_NEWER,
+        newer, failover->name);
 }
 
 static int check_copy(const struct failover *failover, rf_runner *runner, rf_error **err)
@@ -299,7 +228,9 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
     if (rf_copy_require_intact(failover->model, runner, failover->point, &why) < 0) {
         rf_autofree char *text = rf_error_text(why);
         return rf_fail(err, RF_BAD_MACHINE,
-                       "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup", text);
+                       "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup with 'richtfest "
+                       "guest recover %s'",
+                       text, failover->name);
     }
     const struct rf_guest_entry entry = rf_cluster_entry(failover->model->cluster, failover->name);
     const bool resumed = entry.former && rf_same(entry.host, failover->model->cluster->self->id);
@@ -308,15 +239,10 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
                        "the copy of %s was repaired or modified after its transfer, and may lack writes that a backup "
                        "has ('richtfest backup list %s'); to fail over all the same, add --" RF_DISCARD_NEWER,
                        failover->name, failover->name);
-    const bool lost = entry.lost && !resumed && !failover->options->discard_newer;
-    const struct rf_supersession copy = {"the copy", .version = rf_version_of(failover->point)};
-    rf_autofree char *kept = lost ? rf_kept_disks_newer(runner, failover->guest, &copy) : NULL;
-    if (kept)
-        return rf_fail(err, RF_BAD_MACHINE, "%s; to fail over all the same, add --" RF_DISCARD_NEWER, kept);
-    return check_other_copies(failover, runner, err);
+    return failover->options->discard_newer ? 0 : check_other_data(failover, runner, entry.lost && !resumed, err);
 }
 
-static int check_memory(const struct rf_node_guest *guest, rf_error **err)
+int rf_failover_check_memory(const struct rf_node_guest *guest, rf_error **err)
 {
     const uint64_t needed = guest->memory + RF_GUEST_OVERHEAD;
     uint64_t left;
@@ -377,7 +303,7 @@ static enum rf_move_peer ask_move_target(const struct rf_node_guest *guest, cons
                                          const json_t *answers)
 {
     rf_autojson json_t *result = NULL;
-    if (silent_host(guest, answers))
+    if (rf_failover_silent_host(guest, answers))
         call_move_target(guest, own, "move-state", NULL, &result, NULL);
     return (enum rf_move_peer)rf_json_integer(result, "state", RF_PEER_UNKNOWN);
 }
@@ -395,9 +321,10 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
 {
     const struct failover *failover = job;
     const rf_cluster *cluster = failover->model->cluster;
-    const struct rf_cluster_member *off = silent_host(failover->guest, failover->options->answers);
+    const struct rf_cluster_member *off = rf_failover_silent_host(failover->guest, failover->options->answers);
     const char *host = rf_cluster_placement(cluster, failover->name);
     const char *former = failover->pool || rf_same(host, cluster->self->id) ? NULL : host;
+    const struct rf_guest_entry entry = rf_cluster_entry(cluster, failover->name);
     /* First, because an image that a move has left here would pass for the guest's disk once it is placed here. */
     if (end_move(failover, err) < 0 || rf_move_forget(failover->move, err) < 0 ||
         (failover->pool ? rf_owner_release(failover->model->libvirt, failover->name, err)
@@ -410,10 +337,10 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     if (!fresh)
         return -1;
     const json_int_t epoch = rf_json_integer(fresh->shared, "epoch", 0);
-    rf_autojson json_t *patch =
-        json_pack("{s:I,s:{s:{s:s,s:s,s:b,s:n,s:s*,s:s*}}}", "epoch", epoch + EPOCH_LEAP, "guests", failover->name,
-                  "node", cluster->self->id, "address", failover->guest->address, "lost", true, "move", "standby",
-                  former, "stale", former);
+    rf_autojson json_t *patch = json_pack(
+        "{s:I,s:{s:{s:s,s:s,s:b,s:n,s:s*,s:s*}}}", "epoch", epoch + EPOCH_LEAP, "guests", failover->name, "node",
+        cluster->self->id, "address", failover->guest->address, "lost", true, "move", "standby",
+        failover->point || entry.standby ? former : NULL, "stale", entry.former && !off ? entry.former : former);
     rf_autojson json_t *expect =
         json_pack("{s:I,s:{s:{s:s?}}}", "epoch", epoch, "guests", failover->name, "node", host);
     const struct rf_cluster_update update = {.patch = patch, .expect = expect, .without = off ? off->id : NULL};
@@ -431,7 +358,6 @@ static int define(void *job, struct rf_step_env *env, rf_error **err)
     const struct rf_version copy = rf_version_of(failover->point);
     const struct rf_fork latest = {.epoch = MAX(rf_lineage_of(guest).fork.epoch, copy.epoch)};
     const struct rf_fork fork = rf_fork_taken_over(latest, copy.time, time(NULL));
-    (void)env;
     if (rf_conflict_forget(guest, err) < 0 || rf_partial_abandon(failover->model, failover->name, err) < 0 ||
         rf_records_install(guest, record, err) < 0 || rf_lineage_advance(guest, fork, err) < 0 ||
         rf_guest_forget_changes(guest, err) < 0)
@@ -440,6 +366,10 @@ static int define(void *job, struct rf_step_env *env, rf_error **err)
     rf_autofree char *xml = rf_xml_text(failover->domain);
     rf_autojson json_t *definition = json_pack("{s:i,s:s}", "format", 1, "domain", xml);
     rf_definition_relocate(definition, failover->name, NULL, NULL); /* the copy is in the main pool */
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++)
+        if (!rf_same(rf_profile_disk_pool(guest->asked, i), RF_MAIN_POOL))
+            rf_step_note(env, "disk %zu is in pool main, like its copy, and not in the profile's pool %s", i + 1,
+                         rf_profile_disk_pool(guest->asked, i));
     return rf_definition_write(failover->model->libvirt, definition, err);
 }
 
@@ -531,7 +461,7 @@ static json_t *fail_over_shared(struct failover *failover, struct rf_step_env *e
         rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", failover->name);
         return NULL;
     }
-    if ((!status.active && check_memory(failover->guest, err) < 0) ||
+    if ((!status.active && rf_failover_check_memory(failover->guest, err) < 0) ||
         rf_stages_run(shared_stages, failover, failover->name, env, failover->options->kill_at, err) < 0)
         return NULL;
     return json_pack("{s:s}", "pool", failover->pool);
@@ -583,8 +513,22 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
     rf_autojson json_t *point = rf_copy_point(model, name, err);
     RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, &known, point, .move = &move};
     if (!point || rf_failover_check(guest, point, &known, err) < 0 || check_copy(&failover, env->runner, err) < 0 ||
-        check_memory(guest, err) < 0 || read_domain(&failover, err) < 0 ||
+        rf_failover_check_memory(guest, err) < 0 || read_domain(&failover, err) < 0 ||
         rf_stages_run(stages, &failover, name, env, options->kill_at, err) < 0)
         return NULL;
     return RF_STEAL(point);
+}
+
+int rf_failover_place(const struct rf_node_guest *guest, struct rf_step_env *env,
+                      const struct rf_failover_options *options, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_automove struct rf_move move = {.model = guest->node, .env = env, .side = RF_MOVE_TARGET, .name = name};
+    if (rf_require(guest->node, name, RF_DO_FAILOVER, err) < 0 || rf_move_open(&move, true, err) < 0)
+        return -1;
+    struct rf_failover_options known = *options;
+    known.move_target = ask_move_target(guest, &move, options->answers);
+    if (rf_failover_check(guest, NULL, &known, err) < 0 || rf_failover_check_memory(guest, err) < 0)
+        return -1;
+    return place(&(struct failover){guest, guest->node, name, &known, .move = &move}, env, err);
 }

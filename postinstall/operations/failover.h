@@ -12,6 +12,7 @@ struct rf_failover_options {
     bool discard_newer;            /* go on although a backup or another copy is newer */
     enum rf_move_peer move_target; /* what the target of an interrupted move has, if that is a third node */
     const json_t *answers;         /* of rf_cluster_sync, which has run before the model was made */
+    bool planned;                  /* for a check only: the placement will be confirmed, and a live host will let go */
     const char *kill_at;           /* see struct rf_apply_options */
 };
 
@@ -26,6 +27,17 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
  * in a shared pool continues on its disks, and the result is {"pool"}. */
 json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
                     const struct rf_failover_options *options, rf_error **err);
+
+/* Only places the guest here, as lost, so that it can get other disks. Its host is not removed from the cluster, and
+ * puts its own disks aside when it returns. */
+int rf_failover_place(const struct rf_node_guest *guest, struct rf_step_env *env,
+                      const struct rf_failover_options *options, rf_error **err);
+
+/* The guest's host, or its former one after an interrupted failover, if that is another member and not in `answers`. */
+const struct rf_cluster_member *rf_failover_silent_host(const struct rf_node_guest *guest, const json_t *answers);
+
+/* Refuses (RF_BAD_MACHINE) unless this node has the memory to start the guest. */
+int rf_failover_check_memory(const struct rf_node_guest *guest, rf_error **err);
 
 /* "2026-11-21 14:02 UTC (7 min 05 s old)". The caller frees it. */
 char *rf_point_age_text(const json_t *point);

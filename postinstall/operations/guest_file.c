@@ -35,6 +35,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/node/facts.h"
+#include "postinstall/operations/adopt.h"
 #include "postinstall/secrets/handed_over.h"
 #include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
@@ -207,15 +208,20 @@ static int find_off(const struct rf_node_guest *guest, virDomainPtr *ret_domain,
 }
 
 /* Renames its disks, because the new ones may be the wrong ones. */
-static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char **ret_kept, rf_error **err)
+static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, const json_t *adopted, char **ret_kept,
+                    rf_error **err)
 {
     const struct rf_kept set = rf_kept_new(guest->node, guest->asked->name, RF_KEPT_REPLACED);
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     rf_autojson json_t *added = rf_added_devices(guest, domain);
     rf_autofree char *lost = rf_added_devices_lost(guest, added, NULL);
     /* A missing boot disk may have been renamed, and its UEFI variables and TPM state are still here. */
-    if (domain || rf_exists(disks.items[0].image))
+    if ((domain || rf_exists(disks.items[0].image)) &&
+        !rf_disk_adopted(guest, 0, json_string_value(json_array_get(adopted, 0))))
         rf_kept_describe(&set, disks.items[0].image, 0);
+    for (size_t i = 0; i < json_array_size(adopted); i++)
+        if (rf_disk_adopted(guest, i, json_string_value(json_array_get(adopted, i))))
+            free(RF_STEAL(disks.items[i].image));
     rf_autojson json_t *kept = rf_kept_store(&set, &disks, RF_KEPT_BOOT_FIRST, err);
     if (!kept || (domain && undefine(domain, err) < 0)) { /* its snapshots went with the disks */
         rf_kept_bring_back(&set, &disks);
@@ -254,16 +260,24 @@ int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err)
     rf_autodomain virDomainPtr domain = NULL;
     if (rf_guest_may_get_disk(guest, err) < 0 || rf_ha_may_release(guest->node, guest->asked->name, err) < 0)
         return -1;
-    return find_off(guest, &domain, err);
+    if (find_off(guest, &domain, err) == 0)
+        return 0;
+    rf_autoerror rf_error *why = err ? RF_STEAL(*err) : NULL;
+    rf_autofree char *text = rf_error_text(why);
+    if (!rf_domain_process(guest->asked->name))
+        return rf_fail_as(err, RF_FAILED, why);
+    return rf_fail(err, RF_FAILED, "%s, or use 'richtfest guest recover %s', which also powers off a hung guest", text,
+                   guest->asked->name);
 }
 
-int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err)
+int rf_guest_put_disk_away(const struct rf_node_guest *guest, const json_t *adopted, char **ret_kept, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = NULL;
     rf_autofree char *replicas = NULL;
     if (find_off(guest, &domain, err) < 0 || rf_ha_release(guest->node, guest->asked->name, &replicas, err) < 0 ||
         rf_owner_withdraw(guest->asked->name, err) < 0 ||
-        rf_operation_unshare(guest->node, guest->asked->name, err) < 0 || put_away(guest, domain, ret_kept, err) < 0)
+        rf_operation_unshare(guest->node, guest->asked->name, err) < 0 ||
+        put_away(guest, domain, adopted, ret_kept, err) < 0)
         return -1;
     if (replicas)
         rf_append(ret_kept, "%s%s", *ret_kept ? ", " : "", replicas);
@@ -296,7 +310,7 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autofree char *disk = domain ? disk_of(domain) : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain)
+    if (!domain || rf_require(model, name, RF_DO_RESIZE, err) < 0)
         return -1;
     if (!disk || virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "cannot query the disk of %s", name);
@@ -322,7 +336,7 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const char *disk = index < disks.count ? disks.items[index].path : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain || rf_overlay_refuse_deleted(model, name, err) < 0 ||
+    if (!domain || rf_require(model, name, RF_DO_RESIZE, err) < 0 ||
         (disk && !rf_exists(disk) && rf_node_require_images(model, name, err) < 0))
         return -1;
     if (!disk)

@@ -31,8 +31,9 @@ int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err)
 
 /* Checks that again, then undefines the guest and renames its disks, as an import does. *ret_kept is the new paths,
  * separated by commas, which the caller frees; it stays NULL if there is no disk. A highly available guest is an
- * ordinary one afterwards, which the model does not show: its new disks are image files. */
-int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err);
+ * ordinary one afterwards, which the model does not show: its new disks are image files. Disks that the array
+ * `adopted` (see postinstall/operations/adopt.h) names stay; it may be NULL. */
+int rf_guest_put_disk_away(const struct rf_node_guest *guest, const json_t *adopted, char **ret_kept, rf_error **err);
 
 /* Disks that such imports have kept, a path a line; NULL: none. The caller frees it. */
 char *rf_guest_kept_disks(const rf_node_model *model, const char *name);

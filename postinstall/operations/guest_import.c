@@ -25,9 +25,11 @@
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/record.h"
 #include "postinstall/model/restored.h"
+#include "postinstall/operations/adopt.h"
 #include "postinstall/operations/export_set.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/supersede.h"
+#include "postinstall/recovery/local.h"
 #include "postinstall/secrets/secret.h"
 #include "postinstall/storage/image.h"
 
@@ -230,8 +232,10 @@ static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *gu
     const bool other = *exported.id && strcmp(exported.id, rf_lineage_of(guest).id) != 0;
     const struct rf_fork known = other ? exported.fork : own;
     struct rf_fork latest = rf_fork_later(begun, known) ? begun : known;
-    if (!*exported.id || rf_guest_has_disks_of(runner, guest, exported.id))
+    if (!*exported.id)
         return latest;
+    if (rf_guest_has_disks_of(runner, guest, exported.id))
+        return rf_guest_fork_for_copy(guest, latest, exported.exported);
     latest.epoch = MAX(MAX(latest.epoch, own.epoch), exported.fork.epoch);
     return rf_guest_next_fork(runner, guest, exported.id, latest, 0);
 }
@@ -252,7 +256,7 @@ static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const 
     rf_autofree char *former = existing_disk(guest), *none = NULL;
     /* Without disks, a definition may still have saved memory, snapshots, and the paths of a forgotten pool. */
     const bool clears = former ? ret_kept != NULL : is_defined(guest);
-    if ((clears && rf_guest_put_disk_away(guest, ret_kept ?: &none, err) < 0) || check_no_image(guest, err) < 0 ||
+    if ((clears && rf_guest_put_disk_away(guest, NULL, ret_kept ?: &none, err) < 0) || check_no_image(guest, err) < 0 ||
         rf_exported_firmware_install(runner, guest, firmware, err) < 0)
         return -1;
     return rf_guest_foreign(guest) ? rf_uefi_make_for_import(runner, guest, err) : 0;
@@ -268,7 +272,7 @@ static int assign_pools(const struct rf_node_guest *guest, const struct rf_appli
         if (source && rf_same_file(source, image) && !rf_same_file(source, disks.items[i].image))
             return rf_fail(err, RF_FAILED, "%s has the name that the new disk needs; rename it first", source);
     }
-    return rf_kept_make_way(guest, NULL, err);
+    return rf_kept_make_way(guest, err);
 }
 
 int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *const *files, char **ret_kept,
@@ -296,9 +300,44 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     return -1;
 }
 
+/* They described a set that is the guest's disks now. */
+static void remove_description(const char *boot)
+{
+    rf_autofree char *lineage = rf_path_beside(boot, RF_LINEAGE_FILE), *firmware = rf_path_beside(boot, "firmware");
+    rf_remove_file(lineage, NULL);
+    rf_remove_tree(firmware, NULL);
+}
+
+int rf_guest_adopt(rf_runner *runner, const struct rf_node_guest *guest, json_t *images, json_t *choice,
+                   char **ret_kept, rf_error **err)
+{
+    const char *name = guest->asked->name, *boot = json_string_value(json_array_get(images, 0));
+    rf_autojson json_t *former = rf_operation_load(guest->node->root, name);
+    rf_autojson json_t *firmware = rf_exported_firmware_read(guest, boot, err);
+    if (!firmware || rf_guest_may_replace_disk(guest, err) < 0 || rf_partial_remove(guest, err) < 0)
+        return -1;
+    const struct rf_fork fork = fork_for(runner, guest, boot, former);
+    json_t *details = rf_fork_json(fork);
+    json_object_set(details, "recover", choice);
+    if (rf_operation_begin(guest->node, name, RF_OP_IMPORT, details, err) < 0 ||
+        rf_guest_put_disk_away(guest, images, ret_kept, err) < 0 ||
+        rf_exported_firmware_install(runner, guest, firmware, err) < 0 ||
+        (rf_guest_foreign(guest) && rf_uefi_make_for_import(runner, guest, err) < 0) ||
+        mark_provisioned(guest, boot, err) < 0 || rf_lineage_advance(guest, fork, err) < 0)
+        return -1;
+    for (size_t i = json_array_size(images); i-- > 0;)
+        if (rf_disk_adopt_used(runner, guest, i, json_string_value(json_array_get(images, i)), err) < 0)
+            return -1;
+    rf_pool_refresh(guest->node);
+    if (rf_partial_abandon(guest->node, name, err) < 0)
+        return -1;
+    remove_description(boot);
+    return 0;
+}
+
 int rf_guest_create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
 {
-    if (rf_location_assign(guest, 0, NULL, true, err) < 0)
+    if (rf_location_assign(guest, 0, true, err) < 0)
         return -1;
     RF_CLEANUP(staged_clear) struct staged staged = {{rf_node_new_image_path(guest->node, guest->asked->name, 0)}};
     if (rf_disk_create_empty(runner, staged.paths[0], guest->disk, err) < 0)

@@ -27,6 +27,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/record.h"
+#include "postinstall/operations/adopt.h"
 #include "postinstall/operations/image_copy.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/owner.h"
@@ -229,7 +230,13 @@ static int lock_disks(struct job *job, rf_error **err)
 
 static int copy_offline(struct rf_step_env *env, struct job *job, rf_error **err)
 {
-    const int off = rf_domain_shut_down(job->guest->node->libvirt, job->name, RF_RETIRE_SECONDS, err);
+    rf_libvirt *libvirt = job->guest->node->libvirt;
+    if (rf_domain_paused_by_disk(libvirt, job->name)) {
+        rf_step_note(env, "powering %s off, because it cannot shut down while its writes fail", job->name);
+        if (rf_domain_kill(libvirt, job->name, err) < 0)
+            return -1;
+    }
+    const int off = rf_domain_shut_down(libvirt, job->name, RF_RETIRE_SECONDS, err);
     if (off == 0)
         return rf_fail(err, RF_FAILED, "%s did not shut down within %d minutes; shut it down yourself and try again",
                        job->name, RF_RETIRE_SECONDS / 60);
@@ -304,12 +311,10 @@ static int check_sharing(const struct job *job, rf_error **err)
     rf_autofree char *source = rf_location_shared(job->root, job->name);
     if (rf_cluster_entry(guest->node->cluster, job->name).ha)
         return rf_fail(err, RF_FAILED, "it is highly available; apply `ha: false` first");
-    if (guest->asked->ha && !rf_pool_shared(target) && strcmp(job->request->pool, RF_MAIN_POOL) != 0)
-        return rf_fail(err, RF_FAILED, "it is highly available, which needs the pool main or a shared one");
+
     if ((source || rf_pool_shared(target)) && job->request->disk && rf_guest_disk_count(guest) > 1)
         return rf_fail(err, RF_FAILED, "a guest in a shared pool needs all its disks there; leave --disk out");
-    if (rf_pool_shared(target) && guest->asked->replicate.to)
-        return rf_fail(err, RF_FAILED, "a guest in a shared pool fails over without a copy; remove `replicate` first");
+
     return 0;
 }
 
@@ -318,8 +323,7 @@ static int check_guest(const struct job *job, rf_error **err)
     const struct rf_node_guest *guest = job->guest;
     const rf_node_model *model = guest->node;
     if (check_sharing(job, err) < 0 || rf_guest_require_here(guest, err) < 0 ||
-        rf_pool_require(job->root, job->request->pool, err) < 0 ||
-        rf_pool_require_listed(job->root, job->request->pool, err) < 0)
+        rf_guest_require_pool(guest, job->request->pool, err) < 0)
         return -1;
     if (model->cluster && !rf_cluster_all_support(model->cluster, RF_CLUSTER_LEVEL_2))
         return rf_fail(err, RF_FAILED, "a member runs a Richtfest without pools; upgrade it first");
@@ -358,7 +362,7 @@ static int choose_mode(struct rf_step_env *env, struct job *job, rf_error **err)
     rf_autofree char *own = rf_definition_snapshots(definition, false),
                      *all = rf_definition_snapshots(definition, true);
     const bool loses = own && !request->drop_snapshots;
-    if (status.active && !status.running)
+    if (status.active && !status.running && !rf_domain_paused_by_disk(libvirt, job->name))
         return rf_fail(err, RF_FAILED, "it is paused; resume it or shut it down first");
     job->live = status.active && !request->offline && !(loses && request->allow_offline);
     job->restart = status.active && !job->live;

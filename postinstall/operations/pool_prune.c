@@ -8,6 +8,7 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/location.h"
+#include "postinstall/recovery/rule.h"
 #include "postinstall/sharing/orphans.h"
 #include "postinstall/storage/image.h"
 
@@ -56,13 +57,25 @@ int rf_pool_prune(rf_runner *runner, const rf_node_model *model, const struct rf
         json_array_extend(kept, orphans);
         return -1;
     }
+    rf_autojson json_t *needed = request->discard_newer ? NULL : rf_data_irreplaceable(model);
+    const char *guest = NULL;
     for (size_t i = 0; i < json_array_size(orphans); i++) {
         const char *path = json_string_value(json_array_get(orphans, i));
+        if (rf_json_string(needed, path)) {
+            guest = rf_json_string(needed, path);
+            json_array_append(kept, json_array_get(orphans, i));
+            continue;
+        }
         const bool unlinked = rf_starts_with(path, "/dev/");
         if (request->confirmed &&
             (unlinked ? rf_pool_remove_volume(record, path, err) : rf_image_remove(path, err)) < 0)
             return -1;
         json_array_append(pruned, json_array_get(orphans, i));
     }
-    return 0;
+    if (!guest)
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "the images that are kept may be a guest's newest data; see 'richtfest guest recover %s', or add "
+                   "--" RF_DISCARD_NEWER " to delete them",
+                   guest);
 }

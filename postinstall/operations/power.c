@@ -6,7 +6,9 @@
 #include "postinstall/backup/live.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/health_step.h"
+#include "postinstall/ha/agent.h"
 #include "postinstall/ha/power.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
@@ -18,7 +20,7 @@
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
 
-enum { SHUTDOWN_SECONDS = 300 };
+enum { SHUTDOWN_SECONDS = 300, HUNG_SECONDS = 20, PING_SECONDS = 5, RETRY_SECONDS = 2 };
 
 static bool highly_available(const struct rf_node_guest *guest)
 {
@@ -38,6 +40,22 @@ static int may_start(const struct rf_node_guest *guest, rf_error **err)
     if (rf_guest_placement(guest) == RF_GUEST_HERE && !rf_guest_settled(guest) && !rf_pool_unmounted(guest->node->root))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
     return rf_require(guest->node, name, highly_available(guest) ? RF_DO_START_HA : RF_DO_START, err);
+}
+
+static int refuse_failed_write(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    return rf_fail(err, RF_FAILED,
+                   "%s is paused because a write to its disk has failed, usually in a full pool; free up space and run "
+                   "'richtfest guest start %s', or run 'richtfest guest recover %s --pool POOL'",
+                   name, name, name);
+}
+
+/* QEMU repeats the failed write at once, and pauses the guest again if that fails too. */
+static int confirm_resumed(const struct rf_node_guest *guest, rf_error **err)
+{
+    sleep(RETRY_SECONDS);
+    return rf_domain_paused_by_disk(guest->node->libvirt, guest->asked->name) ? refuse_failed_write(guest, err) : 0;
 }
 
 /* A restore or import leaves the guest undefined. An existing definition is left to `apply`, which creates the bridges
@@ -68,9 +86,14 @@ static int catch_up(struct rf_step_env *env, const struct rf_node_guest *guest, 
 
 int rf_guest_start(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
+    rf_libvirt *libvirt = guest->node->libvirt;
+    const char *name = guest->asked->name;
+    const bool stalled = rf_domain_paused_by_disk(libvirt, name);
     if (may_start(guest, err) < 0 || (highly_available(guest) ? rf_ha_start : boot)(env, guest, err) < 0)
         return -1;
-    return catch_up(env, guest, err);
+    if (highly_available(guest) && rf_domain_paused(libvirt, name) && rf_domain_resume(libvirt, name, err) < 0)
+        return -1;
+    return stalled && confirm_resumed(guest, err) < 0 ? -1 : catch_up(env, guest, err);
 }
 
 /* It would not notice the power button. */
@@ -79,13 +102,22 @@ static int refuse_paused(const struct rf_node_guest *guest, rf_error **err)
     const char *name = guest->asked->name;
     if (!rf_domain_paused(guest->node->libvirt, name))
         return 0;
+    if (rf_domain_paused_by_disk(guest->node->libvirt, name))
+        return refuse_failed_write(guest, err);
     return rf_fail(err, RF_FAILED, "%s is paused; resume it first with 'sudo richtfest guest start %s'", name, name);
 }
 
 static int power_off(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    const int off = rf_domain_shut_down(guest->node->libvirt, name, SHUTDOWN_SECONDS, err);
+    int off = rf_domain_shut_down(guest->node->libvirt, name, HUNG_SECONDS, err);
+    if (off == 0) {
+        fprintf(
+            stderr,
+            "richtfest: waiting up to %d s for %s; if it hangs, press Ctrl-C and run 'richtfest guest recover %s'\n",
+            SHUTDOWN_SECONDS, name, name);
+        off = rf_domain_shut_down(guest->node->libvirt, name, SHUTDOWN_SECONDS - HUNG_SECONDS, err);
+    }
     if (off == 0)
         return rf_fail(err, RF_FAILED, "%s is still running after %d s; 'sudo virsh destroy %s' cuts its power", name,
                        SHUTDOWN_SECONDS, name);
@@ -103,6 +135,27 @@ int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *gues
         return rf_fail(err, RF_FAILED, "%s is suspended to disk; resume it first with 'sudo richtfest guest start %s'",
                        name, name);
     return refuse_paused(guest, err) < 0 ? -1 : power_off(guest, err);
+}
+
+int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_libvirt *libvirt = guest->node->libvirt;
+    const char *name = guest->asked->name;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(libvirt, name);
+    rf_autolock struct rf_lock hold = {0};
+    if (rf_require(guest->node, name, RF_DO_SHUTDOWN, err) < 0 ||
+        (highly_available(guest) && rf_agent_hold(name, &hold, err) < 0))
+        return -1;
+    const unsigned seconds = rf_domain_paused(libvirt, name)                 ? 0
+                             : rf_agent_ping(agent, PING_SECONDS, NULL) == 0 ? SHUTDOWN_SECONDS
+                                                                             : HUNG_SECONDS;
+    const int off = rf_domain_shut_down(libvirt, name, seconds, err);
+    if (off == 0)
+        rf_step_note(env, "%s has not shut down; cutting its power", name);
+    if (off < 0 || rf_domain_kill(libvirt, name, err) < 0)
+        return -1;
+    rf_lock_release(&hold);
+    return highly_available(guest) ? rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err) : 0;
 }
 
 static int require_running(const struct rf_node_guest *guest, rf_error **err)

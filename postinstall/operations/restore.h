@@ -12,6 +12,9 @@ struct rf_restore_request {
     enum rf_restore_mode mode;
     bool discard_newer;    /* see postinstall/operations/supersede.h */
     rf_restore_lock *lock; /* NULL if the caller holds the node lock */
+    const char *pool;      /* for all disks that are downloaded; NULL: where each is, or was at the backup */
+    json_t *adopt;         /* optional: for each disk, an image that takes the place of the backup's, or null */
+    json_t *choice;        /* optional: the operation record keeps it as "recover" */
 };
 
 /* Restores a guest that is shut down or has no disk; the next apply defines and starts it. Sets "snapshot" in
@@ -19,6 +22,10 @@ struct rf_restore_request {
  * caller holds the guest's claim. After a failure or kill during the download, the operation record stays. */
 int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest,
                      const struct rf_restore_request *request, json_t *details, rf_error **err);
+
+/* The pool of each disk after a restore of `backup`, a snapshot or candidate, as an array that the caller owns. `pool`
+ * is the request's. */
+json_t *rf_restore_pools(const struct rf_node_guest *guest, const json_t *backup, const char *pool);
 
 /* Restores the backup that the installer has chosen for a guest (postinstall/backup/records.h). Argument:
  * rf_node_guest. */

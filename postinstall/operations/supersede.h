@@ -1,30 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The check before a restore or import gives a guest other disks: does newer data exist that would be given up? */
+/* What a restore or import asks before it gives a guest other disks, and the history that those begin. */
 #pragma once
 
-#include "base/run/step.h"
-#include "postinstall/model/newest.h"
+#include "postinstall/recovery/rule.h"
 
-#define RF_DISCARD_NEWER "discard-newer" /* the flag that goes on anyway */
-
-struct rf_supersession {
-    const char *what;          /* the new disks, as in "backup 1a2b3c4d" */
-    const char *lineage;       /* theirs; NULL if they have none yet */
-    struct rf_version version; /* theirs; a time of 0 if it is unknown */
-    bool discard_newer;
-    time_t file_time; /* of an import's boot disk, which has no later writes; 0 for a restore */
-    const char *file; /* that disk, or NULL */
-    bool scheduled;   /* by a recovery, which has chosen between backups and copies already; only the pools are left */
-};
-
-/* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if a newer copy, or before
- * an import a newer backup, has what they lack. With `discard_newer` it prints what is given up instead. */
+/* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if other data of the guest may
+ * have writes that `incoming` lacks. With `discard_newer` it prints what is given up instead. */
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
-                           const struct rf_supersession *supersession, rf_error **err);
+                           const struct rf_incoming *incoming, bool discard_newer, rf_error **err);
 
-/* Whether all of the guest's disks are on this node and, unless `lineage` is NULL, of that lineage. Only then do they
- * have everything that a copy or backup of it has. Those of a replicated guest must also be intact. */
-bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage);
+/* The same for the unattended restore of a rebuilt node, which asks only its own pools. */
+int rf_guest_may_rebuild(struct rf_step_env *env, const struct rf_node_guest *guest, const struct rf_incoming *incoming,
+                         bool discard_newer, rf_error **err);
 
 /* False if the guest may have failed over without this node's knowledge. Asks the other members. */
 bool rf_guest_surely_here(rf_runner *runner, const struct rf_node_guest *guest);
@@ -33,3 +20,7 @@ bool rf_guest_surely_here(rf_runner *runner, const struct rf_node_guest *guest);
  * ones. It begins a term if that lineage comes from a host that may live on, and the guest is surely here. */
 struct rf_fork rf_guest_next_fork(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage,
                                   struct rf_fork latest, time_t from);
+
+/* The same in place of intact disks. It is `latest` unless the guest is replicated: the copy may be all that is left
+ * from before the guest's contents were ruined, and a new epoch makes the standby keep it. */
+struct rf_fork rf_guest_fork_for_copy(const struct rf_node_guest *guest, struct rf_fork latest, time_t from);

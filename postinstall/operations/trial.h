@@ -5,11 +5,16 @@
  */
 #pragma once
 
-#include "base/run/command.h"
+#include "base/run/step.h"
 #include "postinstall/model/node.h"
 
-/* Fails unless a trial of the guest can start now. */
-int rf_trial_check(const struct rf_node_guest *guest, rf_error **err);
+/* Fails unless a trial of the guest can start now. One `from_backup` needs neither guest on this node. */
+int rf_trial_check(const struct rf_node_guest *guest, bool from_backup, rf_error **err);
+
+/* Fills `directory` like those exports, from the backup that `at` selects and the controller's of that time. It leaves
+ * the thread in a mount namespace of its own. */
+int rf_trial_download(struct rf_step_env *env, const struct rf_node_guest *guest, const char *at, const char *directory,
+                      rf_error **err);
 
 /* Starts it from the exports in `directory`, which the caller removes afterwards. A failure leaves no trial. */
 int rf_trial_start(rf_runner *runner, const struct rf_node_guest *guest, const char *directory, rf_error **err);

@@ -86,7 +86,8 @@ json_t *rf_copy_point(const rf_node_model *model, const char *name, rf_error **e
 {
     rf_autofree char *path = path_in(model, name, RF_COPY_CURRENT, POINT_FILE);
     if (!rf_exists(path)) {
-        rf_fail(err, RF_BAD_MACHINE, "this node has no copy of %s", name);
+        rf_fail(err, RF_BAD_MACHINE, "this node has no copy of %s; 'richtfest guest recover %s' finds its data", name,
+                name);
         return NULL;
     }
     rf_autojson json_t *point = rf_json_load(path, POINT_MAX, err);
@@ -275,6 +276,7 @@ int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const ch
     rf_autofirmware struct rf_firmware firmware = rf_records_stored_firmware(record);
     struct rf_lineage lineage = rf_lineage_named(rf_json_string(point, "lineage"));
     lineage.fork = rf_fork_of(point);
+    lineage.exported = version.time;
     rf_autojson json_t *kept = rf_kept_describe_as(&set, pool, &lineage, &firmware, err) < 0
                                    ? NULL
                                    : rf_kept_store(&set, &disks, RF_KEPT_LINKED, err);

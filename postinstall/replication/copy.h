@@ -51,7 +51,8 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
 struct rf_fork rf_copy_fork_for(const json_t *point, struct rf_lineage lineage);
 
 /* Call it before the current copy is replaced or deleted. If the copy has writes that the guest's `present` history
- * lacks, gives its disks names in the pool, as a kept set, and returns 1. The caller holds RF_COPY_POINT. Repeatable. */
+ * lacks, gives its disks names in the pool, as a kept set, and returns 1. The caller holds RF_COPY_POINT.
+ * Repeatable. */
 int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_lineage present,
                    rf_error **err);
 

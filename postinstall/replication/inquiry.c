@@ -159,9 +159,3 @@ json_t *rf_copies_kept_on(const rf_cluster *cluster, rf_runner *runner, const ch
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_KEPT_VERB, "");
     return json_incref(json_object_get(answer, "paths"));
 }
-
-json_t *rf_copies_kept_times(const rf_cluster *cluster, rf_runner *runner, const char *node)
-{
-    rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_KEPT_VERB, "");
-    return json_incref(json_object_get(answer, "times"));
-}

@@ -38,8 +38,5 @@ void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner
 /* The paths of the disks that `node` keeps aside, as an array that the caller owns; NULL if it does not answer. */
 json_t *rf_copies_kept_on(const rf_cluster *cluster, rf_runner *runner, const char *node);
 
-/* The same as rf_kept_times has them. */
-json_t *rf_copies_kept_times(const rf_cluster *cluster, rf_runner *runner, const char *node);
-
 /* Whether the guest's host answers that it has intact disks of it, and their lineage. */
 bool rf_copy_host_has_disks(const struct rf_node_guest *guest, rf_runner *runner, struct rf_lineage *ret_lineage);

@@ -42,7 +42,7 @@ struct download {
     rf_nbd *disk;
     size_t next;   /* the first segment that the images lack at the start */
     uint64_t done; /* the bytes before it */
-    uint64_t spare;
+    const struct rf_download *request;
 };
 
 static void download_clear(struct download *self)
@@ -95,7 +95,8 @@ static int unreadable(struct download *self, const char *what, rf_error **err)
     rf_autojson json_t *snapshots = rf_restic_snapshots(self->backup->restic, false, err);
     if (!snapshots)
         return rf_wrap(err, "cannot read %s", what);
-    rf_survey_note_damage(self->backup->model, NULL);
+    if (!self->backup->offsite)
+        rf_survey_note_damage(self->backup->model, NULL);
     rf_fail(err, RF_FAILED,
             "cannot read %s: the backup is damaged or incomplete; " OTHER_BACKUP ", and see " RF_DOCS
             "/how-to/backup.md#repair-a-repository",
@@ -129,31 +130,54 @@ static int open_backup(struct download *self, rf_error **err)
     return rf_records_copy(from, to, NULL) < 0 || !rf_exists(settled) ? unreadable(self, "the guest's state", err) : 0;
 }
 
+static bool is_skipped(const struct download *self, size_t disk)
+{
+    return json_is_string(json_array_get(self->request->skipped, disk));
+}
+
+/* What is not wanted counts as a hole, which restic does not fetch. */
+static void name_images(struct download *self)
+{
+    rf_manifest *manifest = self->stored.manifest;
+    const char *directory = self->request->directory;
+    for (size_t disk = 0; disk < manifest->disks_count; disk++) {
+        rf_autofree char *infix = rf_disk_infix(disk);
+        self->images[disk] = directory ? rf_format("%s/%s%s.qcow2", directory, self->guest->asked->name, infix)
+                                       : rf_partial_image(self->guest, disk);
+        for (size_t i = rf_manifest_first(manifest, disk);
+             is_skipped(self, disk) && i < rf_manifest_first(manifest, disk + 1); i++)
+            manifest->changed[i] = 0;
+    }
+}
+
+static int remove_partial(const struct download *self, rf_error **err)
+{
+    return self->request->directory ? 0 : rf_partial_remove(self->guest, err);
+}
+
 static int reserve(struct download *self, rf_error **err)
 {
     const rf_manifest *manifest = self->stored.manifest;
-    char *images[RF_GUEST_DISKS_MAX] = {0};
-    uint64_t bytes[RF_GUEST_DISKS_MAX] = {self->spare};
+    uint64_t bytes[RF_GUEST_DISKS_MAX] = {self->request->spare};
     self->done = rf_manifest_bytes_between(manifest, 0, self->next);
-    if (!self->next && rf_partial_remove(self->guest, err) < 0)
+    if (!self->next && remove_partial(self, err) < 0)
         return -1;
     for (size_t i = 0; i < manifest->disks_count; i++) {
         const size_t first = MAX(rf_manifest_first(manifest, i), self->next), end = rf_manifest_first(manifest, i + 1);
-        images[i] = rf_partial_image(self->guest, i);
         bytes[i] += first < end ? rf_manifest_bytes_between(manifest, first, end) : 0;
     }
-    const int result = rf_pool_need_disks(self->backup->env, self->backup->model, images, bytes, manifest->disks_count,
-                                          &self->share, err);
-    for (size_t i = 0; i < manifest->disks_count; i++)
-        free(images[i]);
-    return result;
+    if (rf_pool_need_disks(self->backup->env, self->backup->model, self->images, bytes, manifest->disks_count,
+                           &self->share, err) == 0)
+        return 0;
+    const bool elsewhere = self->backup->model->profile->storage.pools_count && !self->request->directory;
+    return elsewhere ? rf_wrap(err, "the backup does not fit (--pool selects another pool)") : -1;
 }
 
 /* Runs in the writer's thread. */
 static int record(const void *data, size_t next, rf_error **err)
 {
     const struct download *self = data;
-    return rf_partial_record(self->guest, self->snapshot, next, err);
+    return self->request->directory ? 0 : rf_partial_record(self->guest, self->snapshot, next, err);
 }
 
 /* The first segment that restic has reported as unreadable; the manifest's `count` if there is none. */
@@ -209,13 +233,13 @@ static int check_image(struct download *self, const char *image, rf_error **err)
     rf_autorunner rf_runner *patient = rf_runner_patient(self->backup->env->runner);
     if (rf_run_argv(patient, RF_ARGV("qemu-img", "check", "-q", "-f", "qcow2", "-r", "leaks", image), err) == 0)
         return 0;
-    rf_partial_remove(self->guest, NULL);
+    remove_partial(self, NULL);
     return -1;
 }
 
 static int prepare_image(struct download *self, size_t disk, rf_error **err)
 {
-    const char *image = self->images[disk] = rf_partial_image(self->guest, disk);
+    const char *image = self->images[disk];
     if (!self->next)
         return rf_disk_create_empty(self->backup->env->runner, image, self->stored.manifest->disks[disk], err);
     if (check_image(self, image, err) < 0)
@@ -233,19 +257,19 @@ static int finish_image(struct download *self, const char *image, rf_error **err
 static int write_complete(struct download *self, rf_error **err)
 {
     const size_t disks = self->stored.manifest->disks_count;
-    self->next = rf_partial_next(self->guest, self->snapshot, disks);
+    self->next = self->request->directory ? 0 : rf_partial_next(self->guest, self->snapshot, disks);
     if (reserve(self, err) < 0)
         return -1;
     rf_autofree char *done = rf_size_text(self->done);
     if (self->next)
         rf_step_note(self->backup->env, "resuming after %s", done);
     for (size_t disk = 0; disk < disks; disk++)
-        if (prepare_image(self, disk, err) < 0)
+        if (!is_skipped(self, disk) && prepare_image(self, disk, err) < 0)
             return -1;
     if (write_segments(self, err) < 0)
         return -1;
     for (size_t disk = 0; disk < disks; disk++)
-        if (finish_image(self, self->images[disk], err) < 0)
+        if (!is_skipped(self, disk) && finish_image(self, self->images[disk], err) < 0)
             return -1;
     return 0;
 }
@@ -309,11 +333,15 @@ static int write_live(struct download *self, rf_error **err)
     return rf_manifest_save(self->stored.manifest, path, err);
 }
 
-int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const char *snapshot,
-                       enum rf_restore_mode mode, uint64_t spare, const char *stage, rf_error **err)
+int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const struct rf_download *request,
+                       rf_error **err)
 {
-    RF_CLEANUP(download_clear) struct download self = {backup, guest, snapshot, .stage = stage, .spare = spare};
-    if (open_backup(&self, err) < 0 || (mode == RF_RESTORE_LIVE ? write_live : write_complete)(&self, err) < 0)
+    RF_CLEANUP(download_clear)
+    struct download self = {backup, guest, request->snapshot, .stage = request->stage, .request = request};
+    if (open_backup(&self, err) < 0)
+        return -1;
+    name_images(&self);
+    if ((request->mode == RF_RESTORE_LIVE ? write_live : write_complete)(&self, err) < 0)
         return -1;
     return (int)self.stored.manifest->disks_count;
 }

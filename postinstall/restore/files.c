@@ -113,15 +113,14 @@ static int attach_lvm(const struct rf_backup *backup, rf_sandbox *sandbox, rf_er
     return rf_transient_attach(backup->model->libvirt, HELPER, disk, err);
 }
 
-/* All of them, because a volume group may span disks. The helper waits for the chosen one, so that is the last. */
+/* All of them, because a volume group may span disks. */
 static int attach_disks(const struct rf_backup *backup, rf_sandbox *sandbox, const char *snapshot, size_t count,
-                        size_t chosen, rf_error **err)
+                        rf_error **err)
 {
-    for (size_t i = 1; i <= count; i++) {
+    for (size_t i = 0; i < count; i++) {
         rf_autoxml xmlDoc *disk = rf_xml_new("disk");
-        rf_autofree char *target = rf_format("vd%c", (int)('c' + i));
-        xmlNode *element = describe_disk(rf_xml_root(disk), target, i == count ? "backup" : target);
-        if (rf_sandbox_disk(sandbox, element, snapshot, (chosen + i) % count, err) < 0 ||
+        rf_autofree char *target = rf_format("vd%c", (int)('d' + i)), *serial = rf_format("backup-%zu", i + 1);
+        if (rf_sandbox_disk(sandbox, describe_disk(rf_xml_root(disk), target, serial), snapshot, i, err) < 0 ||
             rf_transient_attach(backup->model->libvirt, HELPER, disk, err) < 0)
             return -1;
     }
@@ -163,36 +162,50 @@ static int place_output(const char *partial, const char *output, json_int_t byte
     return 0;
 }
 
-json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, size_t index, const char *path,
-                        const char *output, rf_error **err)
+static json_t *script_arguments(const struct rf_files_request *request, const rf_manifest *manifest,
+                                const char *snapshot, rf_error **err)
 {
-    const rf_node_model *model = backup->model;
-    rf_autojson json_t *argv = json_pack("[s,s,s,s]", "/usr/bin/python3", "-", output ? "copy" : "list", path);
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(model->libvirt, HELPER);
-    rf_autotemporary char *partial = output ? rf_format("%s.partial-%d", output, (int)getpid()) : NULL;
+    const char *action = request->name ? request->output ? "fetch" : "find" : request->output ? "copy" : "list";
+    rf_autojson json_t *argv = json_pack("[s,s,s,s,o]", "/usr/bin/python3", "-", action, request->name ?: request->path,
+                                         json_sprintf("%zu", manifest->disks_count));
     if (!argv) {
         rf_fail(err, RF_USAGE, "the path is not UTF-8; restore its directory instead");
         return NULL;
     }
-    rf_autosandbox rf_sandbox *sandbox = rf_sandbox_open(backup, err);
-    rf_automanifest rf_manifest *manifest = sandbox ? rf_sandbox_manifest(sandbox, snapshot, err) : NULL;
-    if (manifest && index >= manifest->disks_count) {
-        rf_fail(err, RF_FAILED, "backup %.8s has no disk %zu", snapshot, index + 1);
+    if (request->disk > manifest->disks_count) {
+        rf_fail(err, RF_FAILED, "backup %.8s has no disk %zu", snapshot, request->disk);
         return NULL;
     }
-    if (!manifest || (partial && create_output(partial, manifest->size, err) < 0))
+    for (size_t number = 1; number <= manifest->disks_count; number++)
+        if (!request->disk || request->disk == number)
+            json_array_append_new(argv, json_sprintf("%zu", number));
+    return RF_STEAL(argv);
+}
+
+json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const struct rf_files_request *request,
+                        rf_error **err)
+{
+    const rf_node_model *model = backup->model;
+    const char *output = request->output;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(model->libvirt, HELPER);
+    rf_autotemporary char *partial = output ? rf_format("%s.partial-%d", output, (int)getpid()) : NULL;
+    rf_autosandbox rf_sandbox *sandbox = rf_sandbox_open(backup, err);
+    rf_automanifest rf_manifest *manifest = sandbox ? rf_sandbox_manifest(sandbox, snapshot, err) : NULL;
+    rf_autojson json_t *argv = manifest ? script_arguments(request, manifest, snapshot, err) : NULL;
+    if (!argv || (partial && create_output(partial, manifest->size, err) < 0))
         return NULL;
     rf_step_note(backup->env, "starting a helper VM to read backup %.8s", snapshot);
     /* The backup is attached after the boot: its file systems have the same UUIDs as the helper's own. */
     if (boot(sandbox, model, agent, partial, err) < 0 || attach_lvm(backup, sandbox, err) < 0 ||
-        attach_disks(backup, sandbox, snapshot, manifest->disks_count, index, err) < 0)
+        attach_disks(backup, sandbox, snapshot, manifest->disks_count, err) < 0)
         return NULL;
     rf_autojson json_t *answer = run_script(sandbox, agent, argv, err);
     rf_sandbox_free(RF_STEAL(sandbox));
-    if (!answer && manifest->disks_count > 1)
-        rf_wrap(err, "on disk %zu of %zu (--disk selects another)", index + 1, manifest->disks_count);
+    if (!answer && request->path)
+        rf_wrap(err, "a path starts at its file system's root (--find searches for a name)");
+    const bool copied = output && (request->path || json_object_get(answer, "bytes"));
     if (!answer ||
-        (output && place_output(partial, output, rf_json_integer(answer, "bytes", -1), manifest->size, err) < 0))
+        (copied && place_output(partial, output, rf_json_integer(answer, "bytes", -1), manifest->size, err) < 0))
         return NULL;
     return RF_STEAL(answer);
 }

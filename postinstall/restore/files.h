@@ -4,8 +4,15 @@
 
 #include "postinstall/backup/context.h"
 
-/* Copies `path` on the guest's disk `index` to the new file `output`; a directory becomes a tar archive. Without
- * `output` it lists `path`. Returns {"type": "file" or "directory", "bytes"} or {"entries": [{"name", "type", "size",
- * "time"}]}, which the caller owns and the guest's data determines. */
-json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, size_t index, const char *path,
-                        const char *output, rf_error **err);
+struct rf_files_request {
+    const char *path;   /* to list or copy */
+    const char *name;   /* instead: a glob pattern to search for, in any case */
+    size_t disk;        /* counted from 1; 0: all, in their order */
+    const char *output; /* a new file for `path`, or for the only match; a directory becomes a tar archive */
+};
+
+/* Returns {"type": "file" or "directory", "bytes"} after a copy, {"entries": [{"name", "type", "size", "time"}]} for a
+ * listing, and for a search also {"matches": [such an entry with "path" and "disk"], "count", "unreadable": [file
+ * system type]}. The caller owns the result, which the guest's data determines. */
+json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const struct rf_files_request *request,
+                        rf_error **err);

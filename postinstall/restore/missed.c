@@ -90,17 +90,15 @@ static int refuse_later_disk(const struct rf_backup *backup, const struct rf_nod
     return refuse_newer(own.name, chosen, newest, "is of another disk, which its last host may have had", err);
 }
 
-int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
-                     const json_t *chosen, rf_error **err)
+int rf_missed_refuse_unlisted(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
+                              const json_t *chosen, rf_error **err)
 {
     const time_t limit = rf_series_limit(at);
     rf_autofree char *job = rf_job_id((struct rf_job){RF_JOB_BACKUP, guest});
     rf_autojson json_t *findings = rf_survey_findings(backup->model);
     const json_t *vanished = json_object_get(json_object_get(findings, "lost"), job)
                                  ?: vanished_elsewhere(backup, findings, guest->asked->name);
-    if (limit >= 0 && backup->model->profile->backup.copy.repository &&
-        check_copy(backup, guest, limit, chosen, err) < 0)
-        return -1;
+
     if (limit >= 0 &&
         (refuse_unreadable(findings, chosen, err) < 0 || refuse_misdated(backup, guest, findings, chosen, err) < 0 ||
          refuse_later_disk(backup, guest, limit, chosen, err) < 0))
@@ -109,6 +107,16 @@ int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest 
         return 0;
     return refuse_newer(guest->asked->name, chosen, vanished, "has vanished from the repository, or is in a former one",
                         err);
+}
+
+int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
+                     const json_t *chosen, rf_error **err)
+{
+    const time_t limit = rf_series_limit(at);
+    if (limit >= 0 && backup->model->profile->backup.copy.repository &&
+        check_copy(backup, guest, limit, chosen, err) < 0)
+        return -1;
+    return rf_missed_refuse_unlisted(backup, guest, at, chosen, err);
 }
 
 static time_t failed_at(const struct rf_node_guest *guest)

@@ -10,6 +10,10 @@
 int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
                      const json_t *chosen, rf_error **err);
 
+/* The same without asking the off-site copy. */
+int rf_missed_refuse_unlisted(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
+                              const json_t *chosen, rf_error **err);
+
 /* Remembers for three days that a restore without --at has failed and left no operation record, so backups go on. */
 void rf_missed_note_failure(const struct rf_node_guest *guest);
 

@@ -172,16 +172,15 @@ static char *new_volume_name(const json_t *pool, const char *path)
     return rf_format("%s%.8s%s", prefix, random, suffix);
 }
 
-int rf_image_find_former(const char *path, char **ret_found, rf_error **err)
+json_t *rf_image_formers(const char *path, rf_error **err)
 {
     rf_autojson json_t *pool = rf_pool_at(path), *devices = rf_pool_unlinked(pool, err);
     rf_autofree char *suffix = volume_suffix(path), *pattern = rf_format("*%s", suffix);
-    const char *found = rf_exists(path) ? path : NULL;
-    for (size_t i = 0; !found && i < json_array_size(devices); i++)
+    json_t *found = !devices ? NULL : rf_exists(path) ? json_pack("[s]", path) : json_array();
+    for (size_t i = 0; i < json_array_size(devices); i++)
         if (fnmatch(pattern, json_string_value(json_array_get(devices, i)), 0) == 0)
-            found = json_string_value(json_array_get(devices, i));
-    *ret_found = rf_strdup(found);
-    return devices ? 0 : -1;
+            json_array_append(found, json_array_get(devices, i));
+    return found;
 }
 
 int rf_image_stat(const char *path, struct stat *ret_status)

@@ -63,8 +63,8 @@ off_t rf_image_next_data(int fd, off_t *offset, off_t length);
 /* ftruncate(2) for a file. For a device, fails with ENOSPC if it is shorter. */
 int rf_image_set_length(int fd, uint64_t length);
 
-/* Finds `path` itself, or an unlinked volume that was created for it; else NULL. The caller frees it. */
-int rf_image_find_former(const char *path, char **ret_found, rf_error **err);
+/* `path` itself if it exists, and the unlinked volumes that were created for it, as an array that the caller owns. */
+json_t *rf_image_formers(const char *path, rf_error **err);
 
 /* stat(2) for its time of modification. A volume has none, so that is when its link was last renamed. */
 int rf_image_stat(const char *path, struct stat *ret_status);

@@ -19,9 +19,8 @@ def test_what_is_no_disk_to_the_program_is_none_to_udev():
 
 
 def test_the_rule_waits_for_the_first_run_of_the_boot():
-    lock = (TOP / "installer/run/node_lock.c").read_text()
     directory = re.search(r'#define RF_RUN_DIR "([^"]+)"', (TOP / "base/core/paths.h").read_text()).group(1)
-    assert '"%s/lock", directory' in lock
+    assert re.search(r'RF_LOCK_NODE, BOOT "lock"', (TOP / "postinstall/model/record_table.h").read_text())
     assert f'TEST!="{directory}/lock", GOTO=' in RULE
 
 

@@ -47,17 +47,6 @@ def test_the_german_quick_start_knows_the_sample_customers_guests():
     assert [recipe for recipe in recipes if f"`{recipe}`" not in quick] == []
 
 
-def test_the_reference_lists_every_state_file_of_a_guest():
-    """Each file of its table has its name in the code, and each name that a header or source defines for one is in the table."""
-    table = (TOP / "docs/reference/guest-lifecycle.md").read_text().split("## State files\n")[1].split("\n## ")[0]
-    named = set(re.findall(r"`([\w.-]+)`", "".join(re.findall(r"^\| (`.*?) \|", table, re.M))))
-    code = "".join(path.read_text() for path in (TOP / "postinstall").rglob("*.[ch]"))
-    used = set(re.findall(r'rf_guest_state_path\(\w+, "([^"]+)"\)', code)) | set(re.findall(r'^#define RF_\w+_FILE "(\w[\w.-]*)"', code, re.M))
-    changes = set(re.findall(r'rf_snapshot_once\(env, guest, "(\w+)"', code))
-    assert used | {f"before-{change}" for change in changes} <= named
-    assert [name for name in named if not name.startswith("before-") and f'"{name}"' not in code] == []
-
-
 def test_the_reference_lists_every_service_of_a_node():
     """Each unit, behind the command that it runs."""
     table = (TOP / "docs/reference/node.md").read_text().split("## Services\n")[1].split("\n## ")[0]

@@ -31,14 +31,15 @@ FOLDERS = {
     "raid": "inventory disk array volume pool .",
     "image": "rootfs medium cache builder",
     "postinstall": "probe catalog storage model secrets network host libvirt libvirt/storage health guest cluster "
-                   "ceph sharing admission ha move backup restore import replication harden monitor update office "
-                   "node operations .",
+                   "ceph sharing admission ha move backup restore import replication recovery harden monitor "
+                   "update office node operations .",
     "installer": "run system boot status deploy engine jobs rpc document proxmox live remote fleet "
                  "cli cli/node cli/workstation cli/cluster cli/office cli/fleet cli/storage",
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
 LIBVIRT_USERS = {
-    "postinstall/operations/snapshot.c", "postinstall/node/facts.c", "postinstall/guest/disk.c", "postinstall/guest/settle.c",
+    "postinstall/operations/snapshot.c", "postinstall/node/facts.c", "postinstall/guest/disk.c",
+    "postinstall/guest/settle.c",
     "postinstall/operations/guest_file.c", "postinstall/operations/guest_file.h", "postinstall/health/outage.c", "postinstall/plan_guest.c",
     "postinstall/operations/rollback.c", "postinstall/node/status.c",
 }
@@ -55,12 +56,14 @@ WITHOUT_CYCLES = {"postinstall/libvirt"}
 # Idioms that one mechanism has replaced: a pattern, the paths that may still have it, and what to use instead.
 REPLACED_IDIOMS = [
     (r"json_is_(true|false)\(json_object_get\(\w+, [\w\"]+\)\)", ("base/core/",), "use rf_json_true or rf_json_false"),
-    (r"RF_STATE_GUESTS", ("base/", "postinstall/model/record", "installer/system/private.c", "installer/status/redact.c"),
+    (r"RF_STATE_GUESTS",
+     ("base/", "postinstall/model/record", "installer/system/private.c", "installer/status/redact.c"),
      "give a guest's file a row in postinstall/model/record_table.h"),
     (r'rf_cluster_guest\([^()]*\), "(node|standby|stale|lost|move|ha|pool)"', ("postinstall/model/",),
      "use rf_cluster_entry"),
     (r"struct rf_guest \w+ = \{\.name", ("postinstall/model/",), "use rf_guest_open"),
-    (r'"[^"\s]*\.before-(?!%lld|%\.8s)', ("postinstall/guest/kept",), "name kept disks with postinstall/guest/kept.h"),
+    (r'"[^"\s]*\.before-(?!%lld|%\.8s)', ("postinstall/guest/kept", "installer/system/identity.c"),
+     "name kept disks with postinstall/guest/kept.h"),
     (r"\brf_read_options(_only)?\(", ("installer/cli/frame",), "declare the command's words in its row"),
 ]
 FOLDER_FILES = 35

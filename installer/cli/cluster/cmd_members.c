@@ -57,20 +57,15 @@ static void print_lost(const char *host)
     {
         if (!json_object_get(guest, "lost") || !rf_json_is(guest, "node", host))
             continue;
-        const char *standby = rf_json_string(guest, "standby"), *pool = rf_json_string(guest, "pool");
+        const char *pool = rf_json_string(guest, "pool");
         if (pool)
             fprintf(stderr,
                     "%s stays in pool %s: `richtfest apply --node` on %s takes it over if the profile lists it. "
                     "Restore it only if that fails.\n",
                     name, pool, host);
         else
-            fprintf(
-                stderr,
-                "The disk of %s is lost: on %s, restore a backup or import an export of that guest, or delete it.\n",
-                name, host);
-        if (rf_cluster_member(cluster, standby))
-            fprintf(stderr, "If %s has a copy, that may be newer: `richtfest guest failover %s` there starts it.\n",
-                    standby, name);
+            fprintf(stderr, "The disk of %s is lost: run `richtfest guest recover %s` on %s, or delete that guest.\n",
+                    name, name, host);
     }
 }
 

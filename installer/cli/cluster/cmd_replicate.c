@@ -10,7 +10,7 @@
 #include "postinstall/model/claim.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/failover.h"
-#include "postinstall/operations/supersede.h"
+#include "postinstall/recovery/rule.h"
 #include "postinstall/replication/follow.h"
 #include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/role.h"

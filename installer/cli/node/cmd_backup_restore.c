@@ -13,11 +13,13 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/operations/clone.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/restore.h"
 #include "postinstall/operations/supersede.h"
+#include "postinstall/operations/trial.h"
 #include "postinstall/probe/probe.h"
-#include "postinstall/restore/files.h"
+#include "postinstall/restore/file_search.h"
 #include "postinstall/restore/missed.h"
 
 #include <errno.h>
@@ -27,8 +29,8 @@
 #include <time.h>
 
 struct options {
-    bool live, accept_loss, discard_newer;
-    const char *at, *output, *disk;
+    bool trial, live, accept_loss, discard_newer;
+    const char *at, *output, *disk, *pool, *find;
     size_t index; /* of that disk */
 };
 
@@ -111,7 +113,8 @@ static int work_restore(struct rf_backup *backup, const struct rf_node_guest *gu
 {
     const struct options *options = data;
     const enum rf_restore_mode mode = options->live ? RF_RESTORE_LIVE : RF_RESTORE_COMPLETE;
-    const struct rf_restore_request request = {options->at, mode, options->discard_newer, lock_node};
+    const struct rf_restore_request request = {options->at, mode, options->discard_newer, lock_node,
+                                               .pool = options->pool};
     if (rf_guest_restore(backup, guest, &request, details, err) < 0)
         return -1;
     if (rf_json_string(details, "kept"))
@@ -164,12 +167,48 @@ static int check_restore(struct rf_call *call)
     const struct options *options = call->options;
     if (options->accept_loss && (options->live || options->at))
         return rf_usage(call, "--accept-data-loss concerns the running restore, and takes neither --live nor --at");
+    if (options->trial && (options->live || options->accept_loss || options->pool || options->discard_newer))
+        return rf_usage(call, "--trial leaves the guest alone, and takes only --at");
     return 0;
+}
+
+/* The trial's network must be in the node's mount namespace, which the download leaves. */
+static int start_trial(struct rf_backup_command *command, const struct rf_node_guest *guest, const char *at,
+                       rf_error **err)
+{
+    rf_autofd int mounts = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+    rf_autolock struct rf_lock alone = {0};
+    if (rf_trial_download(command->backup.env, guest, at, RF_CLONE_DIR, err) < 0)
+        return -1;
+    if (unshare(CLONE_FS) < 0 || setns(mounts, CLONE_NEWNS) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot return to the node's mount namespace");
+    return lock_node(&alone, err) < 0 ? -1 : rf_trial_start(command->backup.env->runner, guest, RF_CLONE_DIR, err);
+}
+
+static int restore_beside(struct rf_call *call, rf_error **err)
+{
+    const struct options *options = call->options;
+    const char *name = call->words[0];
+    const struct rf_node_guest *guest = claim_guest(call, false, err);
+    rf_autolock struct rf_lock cloning = {0};
+    if (!guest || rf_trial_check(guest, true, err) < 0 || rf_clone_reserve(guest->node, &cloning, err) < 0)
+        return -1;
+    rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
+    rf_backup_command_report(&command);
+    start_trial(&command, guest, options->at, &command.failures);
+    rf_clone_end(guest->node, NULL);
+    rf_autofree char *message =
+        rf_format("started %s" RF_TRIAL_SUFFIX " with the address %s in the network namespace of that name; end it "
+                  "with 'richtfest guest delete %s" RF_TRIAL_SUFFIX " --with-its-disk'",
+                  name, guest->address, name);
+    return rf_backup_command_end(&command, message);
 }
 
 static int restore(struct rf_call *call, rf_error **err)
 {
     const struct options *options = call->options;
+    if (options->trial)
+        return restore_beside(call, err);
     const struct rf_node_guest *guest = claim_guest(call, !options->accept_loss, err);
     if (!guest)
         return -1;
@@ -231,13 +270,37 @@ static void note_missed(const struct rf_backup *backup, const char *name, const 
 static int check_files(struct rf_call *call)
 {
     struct options *options = call->options;
-    if (call->words[1][0] != '/')
+    if (options->find ? call->count != 1 : call->count != 2 || call->words[1][0] != '/')
         return rf_wrong_words(call);
+    if (options->find && (!*options->find || strchr(options->find, '/')))
+        return rf_usage(call, "--find expects a file's name without its directory");
     if (!rf_disk_index_parse(options->disk, &options->index))
         return rf_usage(call, "--disk expects a number from 1 to %d", RF_GUEST_DISKS_MAX);
     if (options->output && rf_exists(options->output))
         return rf_fail(&call->error, RF_FAILED, "%s exists; choose a new file", options->output);
     return 0;
+}
+
+static void print_match(const json_t *match)
+{
+    rf_autofree char *where =
+        rf_format("disk %lld: %s", rf_json_integer(match, "disk", 0), rf_json_field(match, "path"));
+    print_row(rf_json_string(match, "backup"), match, where);
+    fflush(stdout);
+}
+
+static int find_files(struct rf_call *call, struct rf_backup *backup, const struct rf_files_request *request,
+                      rf_error **err)
+{
+    const struct options *options = call->options;
+    rf_autojson json_t *matches =
+        rf_backup_find(backup, call->words[0], options->at, request, call->json ? NULL : print_match, err);
+    if (matches && call->json)
+        rf_print_json(json_pack("{s:O}", "matches", matches));
+    else if (matches && options->output)
+        printf("wrote %s%s\n", options->output,
+               rf_json_is(json_array_get(matches, 0), "type", "directory") ? " (a tar archive)" : "");
+    return matches ? 0 : -1;
 }
 
 static int read_files(struct rf_call *call, rf_error **err)
@@ -249,12 +312,15 @@ static int read_files(struct rf_call *call, rf_error **err)
         options->output ? rf_format("%s%s", options->output[0] == '/' ? "" : "./", options->output) : NULL;
     if (rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
         return -1;
+    const struct rf_files_request request = {call->words[1], options->find, options->disk ? options->index + 1 : 0,
+                                             output};
+    if (options->find)
+        return find_files(call, &command.backup, &request, err);
     const json_t *snapshot = rf_backup_choose(&command.backup, call->words[0], options->at, err);
     if (snapshot)
         note_missed(&command.backup, call->words[0], options->at, snapshot);
-    rf_autojson json_t *answer = snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"),
-                                                            options->index, call->words[1], output, err)
-                                          : NULL;
+    rf_autojson json_t *answer =
+        snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), &request, err) : NULL;
     if (!answer)
         return -1;
     if (call->json)
@@ -274,8 +340,10 @@ const struct rf_subcommand rf_cmd_backup_list = {
 };
 
 const struct rf_subcommand rf_cmd_backup_restore = {
-    RF_OPERATION("backup restore", "GUEST [--at TIME|ID] [--live | --accept-data-loss] [--discard-newer] [--json]",
-                 restore),
+    RF_OPERATION(
+        "backup restore",
+        "GUEST [--at TIME|ID] [--pool POOL] [--live | --trial | --accept-data-loss] [--discard-newer] [--json]",
+        restore),
     .summary = "replace a guest with its backup, keeping the old disk as a file",
     .help =
         "Shut the guest down first. TIME is local, as in \"2026-03-01\" or \"2026-03-01 14:30\"; the default is the\n"
@@ -285,8 +353,10 @@ const struct rf_subcommand rf_cmd_backup_restore = {
     RF_OPTIONS(AT_OPTION,
                RF_FLAG(live, "live", "start the guest at once, and fetch its data in the background",
                        .effects = RF_CHANGES_POWER | RF_CHANGES_NODE),
-               RF_FLAG(discard_newer, RF_DISCARD_NEWER,
-                       "go on although a copy or an unfinished live restore has newer data",
+               RF_TEXT(pool, "pool", "POOL", "restore all disks to this pool"),
+               RF_FLAG(trial, "trial", "start the backup as GUEST.trial in an isolated network, beside the guest",
+                       .effects = RF_READS_GUEST),
+               RF_FLAG(discard_newer, RF_DISCARD_NEWER, "go on although other data of the guest may be newer",
                        .effects = RF_DESTROYS_DATA),
                RF_FLAG(accept_loss, "accept-data-loss", "finish a live restore without the data that it reports lost"),
                RF_FLAG(accept_loss, "accept-loss", "same as --accept-data-loss"), RF_OPTION_EVENTS),
@@ -308,14 +378,19 @@ const struct rf_subcommand rf_cmd_backup_confirm = {
 };
 
 const struct rf_subcommand rf_cmd_backup_files = {
-    RF_COMMAND("backup files", "GUEST PATH [--at TIME|ID] [--disk NUMBER] [--output FILE] [--json]", read_files),
-    .summary = "list or copy files from a guest's backup",
-    .help = "Without --output, lists PATH. A temporary VM with 512 MiB of memory and no network reads the backup.\n",
-    RF_OPTIONS(AT_OPTION, RF_TEXT(disk, "disk", "NUMBER", "read this disk; data disks start at 2"),
+    RF_COMMAND("backup files", "GUEST (PATH | --find NAME) [--at TIME|ID] [--disk NUMBER] [--output FILE] [--json]",
+               read_files),
+    .summary = "list, find or copy files in a guest's backup",
+    .help = "Without --output, lists PATH. A temporary VM with 512 MiB of memory and no network reads the backup.\n"
+            "--find searches all backups, newest first, and lists each version once. With --output, it copies the "
+            "newest.\n",
+    RF_OPTIONS(AT_OPTION,
+               RF_TEXT(find, "find", "NAME", "search for this file name, in any case; * and ? are wildcards"),
+               RF_TEXT(disk, "disk", "NUMBER", "read only this disk; data disks start at 2"),
                RF_TEXT(output, "output", "FILE", "copy PATH to this new file; a directory as a tar archive",
                        .effects = RF_USES_FILES),
                RF_OPTION_JSON("print the result as JSON")),
-    .words = {2, 2, "expected a guest and an absolute path"},
+    .words = {1, 2, "expected a guest and an absolute path"},
     .check = check_files,
     .access = RF_ACCESS_PARTLY,
     .effects = RF_READS_GUEST,

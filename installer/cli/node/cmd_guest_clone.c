@@ -45,7 +45,7 @@ static int start_trial(rf_runner *runner, const struct rf_node_guest *seen, rf_e
 {
     const char *name = seen->asked->name;
     rf_autoonnode struct rf_on_node node = {0};
-    if (rf_trial_check(seen, err) < 0 || export(runner, name, err) < 0 ||
+    if (rf_trial_check(seen, false, err) < 0 || export(runner, name, err) < 0 ||
         (rf_own_controller(seen) && export(runner, seen->directory->asked->name, err) < 0) ||
         rf_on_node_open_alone(&node, "richtfest guest clone", err) < 0)
         return -1;

@@ -65,10 +65,9 @@ static int check_newer(struct rf_step_env *env, const struct rf_node_guest *gues
     const struct rf_version version = {exported.exported, exported.fork.epoch, exported.fork.term};
     struct stat file = {0};
     rf_image_stat(source, &file);
-    const struct rf_supersession supersession = {
-        "the import",      *exported.id ? exported.id : NULL, version, discard_newer, file.st_mtime, source,
-        .scheduled = false};
-    return rf_guest_may_supersede(env, guest, &supersession, err);
+    const struct rf_incoming incoming = {"the import", *exported.id ? exported.id : NULL, version, RF_INCOMING_FILE,
+                                         source,       .file_time = file.st_mtime};
+    return rf_guest_may_supersede(env, guest, &incoming, discard_newer, err);
 }
 
 static void warn_of_repeated_files(const char *const *files)

@@ -9,13 +9,14 @@
 #include "postinstall/operations/pool_connect.h"
 #include "postinstall/operations/pool_forget.h"
 #include "postinstall/operations/pool_prune.h"
+#include "postinstall/recovery/rule.h"
 #include "postinstall/storage/image.h"
 #include "raid/disk/arrays.h"
 #include "raid/pool/separate.h"
 #include "raid/pool/start.h"
 
 struct options {
-    bool key, stale, adopt, yes;
+    bool key, stale, adopt, yes, discard_newer;
 };
 
 static int list(struct rf_call *call, rf_error **err)
@@ -107,7 +108,7 @@ static int start_pool(struct rf_call *call, rf_error **err)
 static int prune_pool(struct rf_call *call, rf_error **err)
 {
     const struct options *options = call->options;
-    const struct rf_pool_prune request = {call->words[0], options->yes, rf_pool_orphans};
+    const struct rf_pool_prune request = {call->words[0], options->yes, rf_pool_orphans, options->discard_newer};
     rf_autojson json_t *pruned = json_array(), *kept = json_array();
     if (!rf_profile_pool(call->node.profile, request.pool))
         return rf_pool_fail_unknown(request.pool, err);
@@ -132,7 +133,7 @@ static int forget_pool(struct rf_call *call, rf_error **err)
     const int connected = rf_pool_give_up(call->node.model, call->words[0], options->yes, affected, err);
     for (size_t i = 0; i < json_array_size(affected); i++) {
         const char *guest = json_string_value(json_array_get(affected, i));
-        printf("%s lacks a disk now; restore it with 'richtfest backup restore %s'\n", guest, guest);
+        printf("%s lacks a disk now; run 'richtfest guest recover %s'\n", guest, guest);
     }
     if (connected < 0)
         return -1;
@@ -173,9 +174,10 @@ const struct rf_subcommand rf_cmd_pool_start = {
 };
 
 const struct rf_subcommand rf_cmd_pool_prune = {
-    RF_COMMAND("pool prune", "POOL [--yes]", prune_pool),
+    RF_COMMAND("pool prune", "POOL [--yes] [--discard-newer]", prune_pool),
     .summary = "list or delete the images in a pool that belong to no guest",
-    RF_OPTIONS(RF_FLAG(yes, "yes", "delete them instead of listing them", .effects = RF_DESTROYS_DATA)),
+    RF_OPTIONS(RF_FLAG(yes, "yes", "delete them instead of listing them", .effects = RF_DESTROYS_DATA),
+               RF_FLAG(discard_newer, RF_DISCARD_NEWER, "include images that may be a guest's newest data")),
     ONE_POOL,
     .effects = RF_CHANGES_NODE,
 };

@@ -43,7 +43,7 @@ static json_t *find_orphans(const char *name, rf_error **err)
 
 static int prune(bool confirmed, rf_error **err)
 {
-    const struct rf_pool_prune request = {"fast", confirmed, find_orphans};
+    const struct rf_pool_prune request = {"fast", confirmed, find_orphans, false};
     json_array_clear(pruned);
     return rf_pool_prune(fixture.runner, fixture.model, &request, pruned, kept, err);
 }
