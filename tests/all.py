@@ -205,7 +205,9 @@ SMOKE, REHEARSAL, TOUR = lab_files("smoke", "rehearsal", "tour")
 # These take long, so they are jobs of their own; the job `lab-other` has all remaining files. Files that use the
 # fixtures `url_iso` or `house` must share one job, because those have fixed paths.
 LAB_GROUPS = {
-    "operations": lab_files("hazards", "operations", "pools", "release_state", "replication", "restore", "shared_pools"),
+    "operations": lab_files("hazards", "operations", "pools", "release_state", "replication", "restore",
+                            "shared_pools"),
+    "recover": lab_files("recover"),
     "accounts": lab_files("existing_domain", "identity", "office"),
     "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
     "drives": lab_files("drives", "shares"),

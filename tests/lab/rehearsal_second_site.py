@@ -4,7 +4,7 @@
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import POOL
-from richtfest_lab.nodes.second_site import SECOND_ADDRESS, second_site
+from richtfest_lab.nodes.second_site import FIRST, SECOND_ADDRESS, second_site
 
 
 def continue_at_second_site(node, office, program):
@@ -19,9 +19,10 @@ def continue_at_second_site(node, office, program):
         node.succeed("guest", "replicate", "crm")
         node.save_journal()
         node.power_off()
-        failover = second.spawn("richtfest", "guest", "failover", *guests, "--source-is-off")
-        print(failover.communicate(timeout=1800)[0])
-        assert failover.returncode == 0
+        # The other guests have no copy, and their backups are lost with the node.
+        recovery = second.spawn("sh", "-c", 'echo y | richtfest guest recover --from "$0"', FIRST)
+        said = recovery.communicate(timeout=1800)[0]
+        assert all(f"{guest} runs on" in said for guest in guests) and "files is left out" in said, said
         second.run("richtfest", "cluster", "sync", check=False)
         wait_for(idle, "the second node's run", 1800, 1)
         with relay(node.world, SECOND_ADDRESS, 443) as https:

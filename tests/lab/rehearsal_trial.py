@@ -13,14 +13,14 @@ RELAY = ("systemd-socket-activate", "-l", "127.0.0.1:8001", "ip", "netns", "exec
          "/usr/lib/systemd/systemd-socket-proxyd")
 
 
-def change_a_trial(node, office, existing):
+def change_a_trial(node, office, existing, *command):
     def log_in():
         with contextlib.suppress(LabError, OSError):
             return Tryton(web.PlainSite("crm.musterkunde.example", port)).login("anna", office.passwords["anna"])
         return None
 
     address = node.guest("crm")["address"]
-    node.succeed("guest", "clone", "crm", "--trial")
+    node.succeed(*command, "crm", "--trial")
     try:
         assert node.guest("crm")["trial"]
         # As a unit: a shutdown can leave nsenter stopped, and its unreaped child then blocks the reboot.

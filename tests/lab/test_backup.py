@@ -492,6 +492,11 @@ def test_a_directory_is_copied_out_of_a_backup(node, base_image, tmp_path):
     with tarfile.open(node.path("/tmp/out.tar")) as archive:
         assert archive.extractfile("link/a; b").read() == data
     assert node.virsh("list", "--all", "--name") == "box"
+    node.run("qemu-io", "-c", "write -z 0 32M", DISK)  # the newest backup lacks the file
+    save(node)
+    command = node.spawn("richtfest", "backup", "files", "box", "--find", "A;*", "--output", "/tmp/found")
+    said = command.communicate()[0]
+    assert "disk 1: /data/a; b" in said and node.path("/tmp/found").read_bytes() == data, said
     assert "exists" in node.backup("files", "box", "/link", "--output", "/tmp/out.tar", check=False).stdout
 
 

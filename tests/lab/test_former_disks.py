@@ -217,7 +217,7 @@ def test_an_import_passes_a_newer_backup_only_with_the_flag_and_an_older_copy_wi
     version(model, 3)
     do(model, "backup")
     node.run("rm", *DISKS)
-    assert "is newer than the import; see 'richtfest backup list" in refused(node, f"richtfest {line}")
+    assert "is newer than the import; 'richtfest guest recover" in refused(node, f"richtfest {line}")
     richtfest(node, "backup restore box --discard-newer")
     richtfest(node, "guest start box")
     do(model, "replicate")
@@ -258,7 +258,7 @@ def test_a_failover_does_not_pass_a_standby_that_does_not_answer(model):
     richtfest(host, "guest delete box --with-its-disk")
     with model.site.cut_off(successor):
         richtfest(former, "cluster sync", check=False)
-        assert f"cannot ask the standby {successor.name}" in refused(former, "richtfest guest failover box")
+        assert f"cannot ask {successor.name}" in refused(former, "richtfest guest failover box")
     fail_over(model, successor)
 
 
@@ -360,7 +360,7 @@ def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(mod
     richtfest(survivor, "cluster takeover --leader-is-off")
     richtfest(survivor, f"cluster remove {lost.name} --abandon-guests")
     model.sync()
-    assert "the copy is of an earlier disk" in refused(model.standby, "richtfest guest failover box")
+    assert "is newer than the copy" in refused(model.standby, "richtfest guest failover box")
     richtfest(model.host, "backup restore box")
     (other,) = model.others
     other.path(f"{POOL}/box.before-2030.qcow2").touch()

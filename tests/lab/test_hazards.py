@@ -14,7 +14,8 @@ from richtfest_lab.operations.data import DISKS
 from richtfest_lab.operations.hazards import check, compare
 
 GUEST_FILES = ("settled.json born address zone lineage.json disk-count was-damaged after-restore configured.json "
-               "refused.json untold.json former-admins.json enrolled.json grown certificate.pem image.json generated.json revocations.json "
+               "refused.json untold.json former-admins.json enrolled.json grown certificate.pem image.json "
+               "generated.json revocations.json "
                "health.json probes.json logins outage outage-message renewal-warning before-change before-upgrade "
                "retired secrets.json kept.json definition.json definition.local .hidden of-a-later-release").split()
 

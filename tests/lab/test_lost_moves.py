@@ -64,7 +64,7 @@ def test_the_restore_of_a_guest_without_disks_names_those_that_a_move_has_left(m
     do(model, "backup")
     third_node(model).path(f"{POOL}/box.before-move-1.qcow2").touch()
     model.host.run("rm", *DISKS)
-    assert "keeps former disks" in refused(model.host, "richtfest backup restore box")
+    assert "the kept disks of box" in refused(model.host, "richtfest backup restore box")
     third_node(model).path(f"{POOL}/box.before-move-1.qcow2").unlink()
     richtfest(model.host, "backup restore box")
 
@@ -100,7 +100,7 @@ def test_a_restore_does_not_pass_the_disks_from_before_a_failover(model):
     model.sync()
     model.stop(None)
     standby.run("rm", *DISKS)
-    assert f"{former.name} keeps former disks" in refused(standby, "richtfest backup restore box")
+    assert f"the kept disks of box on {former.name}" in refused(standby, "richtfest backup restore box")
     kept = sorted(former.path(POOL).glob("box.before-failover-*"), key=lambda path: len(path.name))
     for path in kept:
         shutil.copy(path, standby.path("/srv"))

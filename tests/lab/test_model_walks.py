@@ -24,8 +24,8 @@ def operations(model):
 @pytest.mark.parametrize("walks", [fixed_walks.REPLICATED, fixed_walks.SHARED], ids=["replicated", "shared"])
 def test_every_operation_is_in_a_fixed_walk(walks):
     wanted = operations(Model)
-    if walks is fixed_walks.SHARED:  # the last three are parts of its failover
-        wanted = operations(SharedModel) - {"replicate", "power_cut", "isolate", "take_over"}
+    if walks is fixed_walks.SHARED:  # these three are parts of its failover
+        wanted = operations(SharedModel) - fixed_walks.NOT_SHARED - {"power_cut", "isolate", "take_over"}
     assert {step.partition(":")[0] for steps in walks.values() for step in steps} == wanted
 
 

@@ -148,7 +148,7 @@ def test_a_former_standby_keeps_its_copy_until_the_next_has_one(model):
     time.sleep(1)
     do(model, "write", "replicate")
     with model.site.cut_off(model.host):
-        assert f"{successor.name} has a newer copy" in refused(former, "richtfest guest failover box --source-is-off")
+        assert f"copy of box on {successor.name}" in refused(former, "richtfest guest failover box --source-is-off")
     model.sync()
     assert not former.path(COPY[0]).exists()
 
@@ -395,7 +395,7 @@ def test_a_host_that_has_lost_a_disk_gives_up_neither_its_copy_nor_its_standby(m
         model.sync()
         model.sync()
         which(model.standby, COPY, newest)
-    assert "guest delete box --with-its-disk' here" in refused(model.host, "richtfest backup restore box")
+    assert "guest recover box" in refused(model.host, "richtfest backup restore box")
     richtfest(model.host, "backup restore box --discard-newer")
     assert_copy_is_kept(model, backed_up, newest)
 

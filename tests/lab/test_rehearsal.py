@@ -404,14 +404,14 @@ def test_a_full_guest_disk_raises_an_alert(node, provider):
 
 def test_a_deleted_file_is_restored(node, office, backed_up):
     assert office.as_anna("rm", LETTER).returncode == 0
-    node.succeed("backup", "files", "ts1", LETTER, "--output", "/root/offer.txt")
+    node.succeed("backup", "files", "ts1", "--find", LETTER.rpartition("/")[2].upper(), "--output", "/root/offer.txt")
     restored = node.path("/root/offer.txt").read_text()
     assert restored == TEXT
     assert office.as_anna("sh", "-c", 'printf %s "$1" >"$2"', "-", restored, LETTER).returncode == 0
 
 
 def test_a_file_on_a_share_with_versions_is_found_in_the_backup(node, backed_up):
-    assert "Recycle Bin" in node.succeed("backup", "files", "files", "/shares/office", "--disk", "2")
+    assert "Recycle Bin" in node.succeed("backup", "files", "files", "/shares/office")
 
 
 @pytest.mark.core
@@ -425,9 +425,8 @@ def test_a_disabled_employee_is_refused(node, office, employee, departed):
 def test_the_file_server_is_restored_with_its_data_disk(node, office, backed_up):
     office.share("anna", "Office", "rename prices.txt too-late.txt")
     assert "NT_STATUS_OBJECT_NAME_NOT_FOUND" in office.share("bernd", "Office", "get prices.txt -")
-    node.succeed("guest", "shutdown", "files")
-    node.succeed("backup", "restore", "files")
-    assert "No logon servers" not in node.succeed("apply", "--node")
+    said = node.run("richtfest", "guest", "recover", "files", input="2\n").stdout
+    assert "No logon servers" not in said + node.succeed("apply", "--node")
     assert TEXT in office.share("bernd", "Office", "get prices.txt -")
     assert "too-late.txt" not in office.share("bernd", "Office", "ls")
 
@@ -477,7 +476,11 @@ def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
 
 
 def test_a_trial_of_the_crm_is_changed_and_production_is_not(node, office, party):
-    change_a_trial(node, office, PARTY)
+    change_a_trial(node, office, PARTY, "guest", "clone")
+
+
+def test_the_backup_of_the_crm_runs_beside_production(node, office, backed_up):
+    change_a_trial(node, office, PARTY, "backup", "restore")
 
 
 @pytest.mark.core

@@ -48,4 +48,4 @@ def test_disks_whose_move_the_cluster_has_missed_outlive_their_node(shared):  # 
     richtfest(heir, f"cluster remove {former.name} --abandon-guests")
     for node in shared.others:
         assert "deleted" not in richtfest(node, "pool prune bulk --yes")
-    assert "may have newer disks of box" in refused(heir, "richtfest backup restore box")
+    assert "the surviving disks of box" in refused(heir, "richtfest backup restore box")

@@ -17,6 +17,7 @@ from richtfest_lab.operations.cases import (
     change_standby,
     damage_repairably,
     do,
+    kill_restore,
     move_home,
     problems,
     refused,
@@ -255,7 +256,7 @@ def test_the_copy_of_a_deleted_guest_outlasts_the_removal_of_replicate(model):
     model.site.sync()
     kept = sorted((f"{POOL}/{path.name}" for path in standby.path(POOL).glob("box.before-copy-*.qcow2")), key=len)
     which(standby, kept, newest)
-    assert "keeps former disks" in refused(host, "richtfest backup restore box")
+    assert "the kept disks of box" in refused(host, "richtfest backup restore box")
     richtfest(host, "backup restore box --discard-newer")
     model.disks = list(model.backups.values())[-1]
     set_replicate(model, standby)
@@ -339,7 +340,7 @@ def test_a_failover_does_not_pass_the_newer_copy_of_another_disk(model):
     former, successor = change_standby(model)
     model.copies[successor] = work_on(model, host, 6, "guest replicate box")
     with model.site.cut_off(host):
-        assert f"{successor.name} has a newer copy" in refused(former, "richtfest guest failover box --source-is-off")
+        assert f"copy of box on {successor.name}" in refused(former, "richtfest guest failover box --source-is-off")
         richtfest(successor, "guest failover box --source-is-off")
     model.sync()
     richtfest(model.host, "backup confirm box")
@@ -503,3 +504,28 @@ def test_the_remaining_images_of_a_copy_stop_a_restore_and_the_removal_of_their_
     assert "may have the only copy" in refused(node, f"richtfest cluster remove {standby.name}")
     richtfest(node, "backup restore box --discard-newer")
     assert_copy_is_kept(model, backed_up, newest)
+
+
+def test_an_interrupted_recovery_continues_with_its_choice(model):
+    older = dict.fromkeys(model.disks, 1)
+    for content in (older, dict.fromkeys(model.disks, 2)):
+        model.put(content)
+        model.command("backup", None)
+    kill_restore(model, f"richtfest guest recover box --yes --at {next(iter(model.backups))}", "recover")
+    assert "repeat 'richtfest guest recover box'" in refused(model.host, "richtfest guest start box")
+    assert "continue the interrupted recovery" in richtfest(model.host, "guest recover box", input="y\n")
+    model.replaced(older)
+
+
+def test_no_member_prunes_a_repository_that_another_knows_to_be_damaged(model):
+    do(model, "backup")
+    witness = model.others[0]
+    richtfest(witness, "backup list")
+    record = witness.path(f"{STATE}/backup/survey-damage.json")
+    repository = json.loads(witness.path(f"{STATE}/backup/survey.json").read_text())["repository"]
+    record.write_text(json.dumps({"repository": repository, "damaged": True}))
+    richtfest(witness, "cluster sync")
+    assert f"{witness.name} has found the repository damaged" in richtfest(model.host, "backup prune", check=False)
+    record.unlink()
+    richtfest(witness, "cluster sync")
+    assert "damaged" not in richtfest(model.host, "backup prune")

@@ -102,7 +102,8 @@ def remove_cgroup(cgroup):
 
 def source_tree(program):
     """The tree whose units, hooks and recipes belong to the program."""
-    return LAST_RELEASE if pathlib.Path(program).is_relative_to(LAST_RELEASE) else TOP
+    tree = pathlib.Path(program).parents[1]
+    return tree if tree == LAST_RELEASE or tree.parent == TOP / "build/releases" else TOP
 
 
 def units(tree, name):

@@ -129,6 +129,14 @@ def restore(data, random):
                        lambda: data.backups[chosen or list(data.backups)[-1]])
 
 
+def recover(data, random):
+    if not data.backups:
+        return None
+    chosen = random.choice(list(data.backups))
+    return replacement(data, "recover", f"richtfest guest recover box --yes --at {chosen}",
+                       lambda: data.backups[chosen])
+
+
 def load(data, random):
     if not data.exported:
         return None
@@ -182,4 +190,4 @@ def abandon(data, random):
 
 COMMANDS = {function.__name__: function for function in (
     backup, export, replicate, snapshot, rollback, resize, start, virsh_start, shutdown, restore, load, move, abandon,
-    pool_move)}
+    pool_move, recover)}

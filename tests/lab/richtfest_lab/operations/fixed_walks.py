@@ -15,7 +15,11 @@ WALKS = {
     # and repeated. With a shared pool, these two isolate the host and cut its power.
     "nodes": """start:1 write:1 backup:1 replicate:1 write:2 move:2 write:3 kill:17 replicate:1 write:4 failover:7
                 write:5 replicate:1 failover:1 write:6 backup:1 write:7 replicate:1 lose_host:1""",
+    "recovery": """write:1 backup:1 write:2 recover:1 write:3 undo_restore:1 replicate:1 write:4 return_to_copy:1
+                   full_pool:1 backup:1 write:5 dead_host:1 rebuild_node:1""",
 }
 REPLICATED = {name: text.split() for name, text in WALKS.items()}
-# A guest in a shared pool has no copy.
-SHARED = {name: [step for step in steps if not step.startswith("replicate:")] for name, steps in REPLICATED.items()}
+# A guest in a shared pool has no copy, and its pool is no node's own.
+NOT_SHARED = {"replicate", "return_to_copy", "full_pool", "dead_host", "rebuild_node"}
+SHARED = {name: [step for step in steps if step.partition(":")[0] not in NOT_SHARED]
+          for name, steps in REPLICATED.items()}

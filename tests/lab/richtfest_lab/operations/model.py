@@ -10,11 +10,13 @@ import time
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
-from richtfest_lab.nodes.pooled_site import BULK, richtfest, state
+from richtfest_lab.nodes.pooled_site import richtfest, state
 from richtfest_lab.operations.commands import COMMANDS
-from richtfest_lab.operations.data import BLOCKS, COPY, DISKS, Data, kept
+from richtfest_lab.operations.data import BLOCKS, COPY, DISKS, kept
+from richtfest_lab.operations.recovery import Emergencies
 
-LONG = ("backup", "export", "replicate", "snapshot", "rollback", "resize", "restore", "load", "move", "pool_move")
+LONG = ("backup", "export", "replicate", "snapshot", "rollback", "resize", "restore", "load", "move", "pool_move",
+        "recover")
 SILENCE = 15  # seconds, after which a command counts as waiting
 
 
@@ -60,7 +62,7 @@ class Background:
         return self.process.returncode
 
 
-class Model(Data):
+class Model(Emergencies):
     first_pool, jobs = "main", ("guest replicate box --if-due", "watch-guests", "cluster sync")
 
     def __init__(self, site):
@@ -87,8 +89,7 @@ class Model(Data):
         self.command("replicate", None)
         if any(node.path(COPY[0]).exists() for node in self.others if node is not self.standby):
             self.sync()
-        for node in self.site.members:
-            node.run("sh", "-c", f"rm -f {POOL}/box.before-* {BULK}/box.before-*")
+        self.forget_kept()
 
     def define(self):
         """A restore or import leaves the guest undefined."""
@@ -153,7 +154,7 @@ class Model(Data):
         """Stops one command in the middle, starts another, and lets both end."""
         names = names or (random.choice(LONG), random.choice([*COMMANDS, "virsh_start", "backup"]))
         first = COMMANDS[names[0]](self, random)
-        if first and (first.needs_off or names[1] in ("restore", "load", "start", "virsh_start")):
+        if first and (first.needs_off or names[1] in ("restore", "load", "recover", "start", "virsh_start")):
             self.stop(random)
         second = first and COMMANDS[names[1]](self, random)
         if not second:
@@ -257,13 +258,14 @@ class Model(Data):
         if not self.backups or not self.others:
             return False
         lost, survivor = self.host, random.choice(self.others)
+        self.forget_kept()
         self.site.lose(lost)
         richtfest(survivor, "cluster takeover --leader-is-off")
         richtfest(survivor, f"cluster remove {lost.name} --abandon-guests")
         self.site.publish(survivor, check=False)  # fails for the lost guest
         self.sync()
         while_lost()
-        self.recover(discard or random.random() < 0.5)
+        self.restore_lost(discard or random.random() < 0.5)
         self.snapshots = {}
         self.site.join()
         self.command("replicate", random)
@@ -274,11 +276,11 @@ class Model(Data):
             node.run("sh", "-c", f"rm -f {POOL}/box.before-copy-*")
         return True
 
-    def recover(self, discard):
+    def restore_lost(self, discard):
         newest, self.left_behind = list(self.backups.values())[-1], None
         done = self.host.run("richtfest", "backup", "restore", "box", check=False)
         if done.returncode:
-            named = re.search(r"(\w+) has a copy of box.*--discard-newer", done.stdout)
+            named = re.search(r"the copy of box on (\w+).*--discard-newer", done.stdout)
             assert named, done.stdout
             self.standby = self.site.named(named[1])
             self.copy = self.copies[self.standby]

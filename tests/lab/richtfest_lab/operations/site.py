@@ -86,6 +86,19 @@ class ChangingSite(PooledSite):
         node.close()
         shutil.rmtree(node.folder)
 
+    def replace(self, node, survivor):
+        """Installs a member again, with its name but without its data. It has yet to apply its profile."""
+        number, order = int(node.name[1:]), list(self.listed)
+        self.lose(node)
+        self.listed = order
+        richtfest(survivor, "cluster takeover --leader-is-off")
+        richtfest(survivor, f"cluster ticket {node.name} --replace --output /root/ticket")
+        node = self.add(number, self.program, self.profile(number))
+        self.nodes = {number: self.nodes[number] for number in order}
+        node.start()
+        richtfest(node, "cluster join -", input=survivor.path("/root/ticket").read_text())
+        return node
+
     @contextlib.contextmanager
     def cut_off(self, node):
         """From the other members, but not from the backup server."""

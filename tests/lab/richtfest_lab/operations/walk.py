@@ -15,7 +15,8 @@ from richtfest_lab.operations.commands import COMMANDS
 WEIGHTS = {"write": 44, "replicate": 10, "backup": 10, "snapshot": 8, "rollback": 8, "restore": 5, "live_restore": 2,
            "export": 4, "load": 3, "resize": 4, "move": 6, "start": 10, "virsh_start": 8, "shutdown": 4, "stop": 6,
            "crash": 4, "abandon": 1, "timers": 3, "overlap": 20, "kill": 12, "failover": 3, "lose_host": 0.7,
-           "pool_move": 8}
+           "pool_move": 8, "recover": 3, "return_to_copy": 2, "undo_restore": 2, "full_pool": 2, "dead_host": 2,
+           "rebuild_node": 1}
 FAILURES = (AssertionError, LabError, subprocess.TimeoutExpired)
 SHRINK_SECONDS = int(os.environ.get("RF_MODEL_SHRINK", 300))
 

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The newest data survives a rebuild, a full pool and a restore."""
+
+import pytest
+
+from richtfest_lab.benches.container import TOP, wait_for
+from richtfest_lab.nodes.container_node import POOL, STATE
+from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest
+from richtfest_lab.operations.cases import problems, refused
+from richtfest_lab.operations.recovery import fill, plans
+from richtfest_lab.operations.recovery_site import (
+    REPLICATED,
+    guest,
+    kept_versions,
+    opened,
+    paths,
+    recover,
+    runs,
+    save,
+    write,
+)
+
+pytestmark = pytest.mark.long
+
+
+def test_a_restore_keeps_the_copy_that_is_newer_than_the_backup(lab, program):
+    with opened(lab.folder, program, {"box": guest(REPLICATED + ", pool: bulk")}) as site:
+        n1, n2 = site.nodes[1], site.nodes[2]
+        save(n1, "box", 1, "backup run")
+        save(n1, "box", 2, "guest replicate")
+        write(n1, "box", 66)
+        n1.virsh("destroy", "box")
+        assert "the copy of box on n2" in richtfest(n1, "backup restore box")
+        richtfest(n1, "guest start box")
+        richtfest(n1, "guest replicate box")
+        assert kept_versions(n2, "box") == [2, 2]
+        (good,) = [one["id"] for one in plans(n1)[0]["candidates"] if one["id"].startswith("before-copy")]
+        recover(n1, f"box --use {good} --pool bulk")
+        assert runs(n2, "box") == [2, 2] and all(path.startswith(BULK) for path in paths(n2, "box"))
+        for node in (n1, n2):
+            richtfest(node, "cluster sync")
+        richtfest(n2, "guest replicate box")
+        assert "all data of box is sent while it is off" in richtfest(n2, "guest move box n1 --offline")
+        assert runs(n1, "box") == [2, 2]
+
+
+def test_a_rebuilt_node_holds_the_guests_whose_disks_have_survived(lab, program):
+    guests = {"app": guest(data=", pool: bulk"), "moved": guest(), "whole": guest()}
+    with opened(lab.folder, program, guests, alone=True) as site:
+        node = site.nodes[1]
+        richtfest(node, "guest move moved --pool bulk --disk 2")
+        richtfest(node, "guest move whole --pool bulk")
+        for name in guests:
+            save(node, name, 1, "backup run")
+            write(node, name, 2)
+        node = site.rebuild_system()
+        assert not node.virsh("list", "--name")
+        assert {f"pool/bulk/surviving/{name}" for name in guests} <= problems(node)
+        assert "pool/bulk/orphans" not in problems(node)
+        assert "may be a guest's newest data" in refused(node, "richtfest pool prune bulk --yes")
+        killed = richtfest(node, "guest recover moved --yes", check=False, RICHTFEST_KILL_AT="recover/start:before")
+        assert "runs on" not in killed
+        for name in guests:
+            recover(node, name, "y")
+        assert [runs(node, name) for name in guests] == [[1, 2], [1, 2], [2, 2]]
+        wait_for(lambda: "richtfest-" not in node.run("systemctl", "list-jobs").stdout, "the node's run", 300, 1)
+        assert not [key for key in problems(node) if key.startswith(("pool/bulk/s", "operation/"))]
+        assert "every image" in richtfest(node, "pool prune bulk --yes")
+
+
+def test_a_guest_waits_for_the_pool_that_its_backup_names(lab, program):
+    with opened(lab.folder, program, {"app": guest(), "other": guest()}, alone=True) as site:
+        node = site.nodes[1]
+        richtfest(node, "guest move app --pool bulk")
+        for name in ("app", "other"):
+            save(node, name, 1, "backup run")
+        write(node, "app", 2)
+        node = site.rebuild_system(late=True)
+        assert node.virsh("list", "--name") == "other"
+        recover(node, "app")
+        assert runs(node, "app") == [2, 2]
+
+
+def test_a_guest_leaves_its_full_pool(lab, program):
+    def stall():
+        node.virsh("destroy", "app")
+        richtfest(node, "guest snapshot app")
+        fill(node)
+        node.run("richtfest", "guest", "start", "app", check=False)
+        wait_for(lambda: node.virsh("domstate", "app") == "paused", "the failed write", 60, 0.2)
+
+    with opened(lab.folder, program, {"app": guest()}, alone=True) as site:
+        node = site.nodes[1]
+        richtfest(node, "guest move app --pool bulk")
+        save(node, "app", 1, "backup run")
+        write(node, "app", 2)
+        stall()
+        assert "is full" in richtfest(node, "status --recorded", check=False)
+        for verb in ("start", "shutdown"):
+            assert "full pool" in refused(node, f"richtfest guest {verb} app")
+        richtfest(node, "guest move app --pool main --offline")
+        assert runs(node, "app") == [2, 2]
+        node.run("rm", f"{BULK_MOUNT}/filler", f"{BULK_MOUNT}/rest")
+        richtfest(node, "guest move app --pool bulk --offline")
+        stall()
+        richtfest(node, "guest move app --pool main --drop-snapshots")
+        assert runs(node, "app") == [2, 2]
+        node.virsh("destroy", "app")
+        richtfest(node, "guest delete app --with-its-disk")
+        assert "--pool selects another" in refused(node, "richtfest backup restore app")
+        assert "was in pool bulk" in richtfest(node, "backup restore app --pool main")
+        richtfest(node, "guest start app")
+        assert runs(node, "app") == [1, 1] and paths(node, "app")[0].startswith(POOL)
+
+
+def test_a_backup_starts_beside_the_guest(lab, program):
+    with opened(lab.folder, program, {"app": guest()}, alone=True) as site:
+        node = site.nodes[1]
+        save(node, "app", 1, "backup run")
+        write(node, "app", 2)
+        richtfest(node, "backup restore app --trial")
+        read = "qemu-io -d /machine/peripheral/virtio-disk3/virtio-backend \"read -P {} 700M 64k\""
+        log = node.path("/var/log/libvirt/qemu/app.trial.log")
+        for pattern, failures in ((1, 0), (2, 1)):
+            said = node.virsh("qemu-monitor-command", "--hmp", "app.trial", read.format(pattern))
+            assert (said + log.read_text()).count("verification failed") == failures
+        assert runs(node, "app") == [2, 2] and not node.path(f"{STATE}/operations/app.json").exists()
+        assert "exists" in refused(node, "richtfest backup restore app --trial")
+        richtfest(node, "guest delete app.trial --with-its-disk")
+
+
+def test_a_member_of_release_0_3_works_with_this_one(lab, program):
+    def sync():
+        for node in (old, new, old):
+            richtfest(node, "cluster sync")
+
+    release = TOP / "build/releases/f22f91fa/build/richtfest"
+    if not release.exists():
+        pytest.skip("tests/compat/build_release.sh f22f91fa all builds the release")
+    guests = {"box": guest(REPLICATED), "app": guest(data=", pool: bulk")}
+    with opened(lab.folder, program, guests, first_program=str(release)) as site:
+        old, new = site.nodes[1], site.nodes[2]
+        save(old, "app", 1, "backup run")
+        save(old, "box", 2, "guest replicate")
+        sync()
+        old.power_off()
+        recover(new, "--from n1")
+        assert runs(new, "app") == [1, 1] and runs(new, "box") == [2, 2]
+        old.start()
+        richtfest(old, "apply --node", check=False)
+        sync()
+        assert not old.virsh("list", "--name") and kept_versions(old, "app") == [1, 1]
+        save(new, "app", 3, "backup run")
+        save(new, "box", 4, "guest replicate")
+        assert {"kept", "copy"} <= {one["kind"] for one in plans(new)[0]["candidates"] if one.get("node") == "n1"}
+        assert "upgrade it" in refused(new, "richtfest guest recover box --use copy@n1 --yes")
+        for name in guests:
+            richtfest(new, f"guest move {name} n1")
+        sync()
+        old.virsh("destroy", "app")
+        richtfest(old, "backup restore app")
+        richtfest(old, "guest start app")
+        assert runs(old, "app") == [3, 3] and runs(old, "box") == [4, 4]
