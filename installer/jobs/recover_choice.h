@@ -2,7 +2,8 @@
 /*
  * What `guest recover` is to do with one guest. A choice is JSON, because another member may carry it out, and an
  * operation record keeps it:
- *   {"guest", "candidate", "backup"?: the one that completes it, "pool"?, "off"?: the silent host}
+ *   {"guest", "candidate", "backup"?: the one that completes it, "pool"?, "off"?: the silent host,
+ *    "seen": the ids of all candidates at that time}
  */
 #pragma once
 
@@ -16,7 +17,8 @@ struct rf_recover_request {
 
 /*
  * Searches, and plans the recovery. Changes nothing. Returns the search's result (postinstall/recovery/search.h) with
- *   "plans": [{"choice", "steps": [text], "doubts": [text]}], and "refusal" if the proposal cannot be carried out.
+ *   "plans": [{"title", "choice", "steps": [text], "doubts": [text], "safe": whether --yes covers it}], "note"?,
+ * and "refusal" if the proposal cannot be carried out.
  * The first plan is the proposal. If that only restarts the guest on its present disks, a second one returns to the
  * newest other data. The caller owns the result. Fails only for a bad request.
  */

@@ -23,6 +23,7 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/pool_room.h"
 #include "postinstall/operations/adopt.h"
 #include "postinstall/operations/failover.h"
 #include "postinstall/operations/guest_file.h"
@@ -77,6 +78,7 @@ static struct rf_failover_options failover_options(const struct rf_recovery *rec
 static int reopen(struct rf_recovery *recovery, rf_error **err)
 {
     rf_on_node_close(&recovery->node);
+    recovery->guest = NULL;
     if (rf_on_node_open_partly(&recovery->node, err) < 0)
         return -1;
     recovery->guest = rf_node_guest_named(recovery->node.model, recovery->name);
@@ -232,6 +234,18 @@ static const char *download_pool(const struct rf_node_guest *guest, const json_t
     return pool;
 }
 
+/* The pools that the download writes to. */
+static json_t *download_pools(const struct rf_node_guest *guest, const json_t *choice)
+{
+    rf_autojson json_t *pools = rf_restore_pools(guest, backup_of(choice), download_pool(guest, choice));
+    json_t *used = json_array();
+    for (size_t i = 0; i < json_array_size(pools); i++)
+        if (!rf_candidate_disk(candidate_of(choice), i) &&
+            !rf_json_contains(used, json_string_value(json_array_get(pools, i))))
+            json_array_append(used, json_array_get(pools, i));
+    return used;
+}
+
 static void append_kept(char **text, const struct rf_node_guest *guest, const json_t *choice)
 {
     if (has_any_disk(guest) && !rf_json_is(candidate_of(choice), "kind", "present"))
@@ -243,13 +257,9 @@ static char *restore_text(const struct rf_node_guest *guest, const json_t *choic
     if (way_of(guest, choice) != BY_RESTORE)
         return NULL;
     const json_t *candidate = candidate_of(choice);
-    rf_autojson json_t *pools = rf_restore_pools(guest, backup_of(choice), download_pool(guest, choice)),
-                       *used = json_array();
+    rf_autojson json_t *used = download_pools(guest, choice);
     rf_autofree char *backup = rf_candidate_text(backup_of(choice), guest->asked->name),
                      *missing = rf_candidate_missing(candidate);
-    for (size_t i = 0; i < json_array_size(pools); i++)
-        if (!rf_candidate_disk(candidate, i) && !rf_json_contains(used, json_string_value(json_array_get(pools, i))))
-            json_array_append(used, json_array_get(pools, i));
     rf_autofree char *where = rf_json_join(used, " and "), *data = rf_candidate_text(candidate, guest->asked->name);
     char *text =
         candidate == backup_of(choice) ? rf_format("Restore %s to pool %s", backup, where)
@@ -378,10 +388,7 @@ static const struct step {
 
 json_t *rf_recovery_describe(const struct rf_recovery *recovery, const json_t *choice)
 {
-    const rf_cluster *cluster = recovery->guest->node->cluster;
     json_t *texts = json_array();
-    if (rf_json_string(choice, "off") && rf_json_is(choice, "off", cluster->leader->id))
-        json_array_append_new(texts, json_sprintf("Take the cluster's leadership over from %s", cluster->leader->id));
     for (size_t i = 0; i < RF_COUNT(steps); i++) {
         rf_autofree char *text = steps[i].text(recovery->guest, choice);
         if (text)
@@ -422,6 +429,47 @@ int rf_recovery_check(const struct rf_recovery *recovery, const json_t *choice, 
     return way == BY_MEMBER ? ask_member(recovery, choice, true, err) : check_target(recovery, choice, err);
 }
 
+/* Only the backup's whole size is known, so a part of it needs just some room. The download checks again. */
+int rf_recovery_check_space(const struct rf_recovery *recovery, const json_t *choice, rf_error **err)
+{
+    const struct rf_node_guest *guest = recovery->guest;
+    if (way_of(guest, choice) != BY_RESTORE)
+        return 0;
+    rf_autojson json_t *pools = download_pools(guest, choice);
+    const bool whole = json_array_size(pools) == 1 && rf_candidate_is_backup(candidate_of(choice));
+    const uint64_t needed = whole ? (uint64_t)rf_json_integer(backup_of(choice), "size", 1) : 1;
+    for (size_t i = 0; i < json_array_size(pools); i++) {
+        const char *pool = json_string_value(json_array_get(pools, i));
+        if (rf_pool_require(guest->node->root, pool, err) < 0)
+            return rf_wrap(err, "cannot restore %s (--pool selects another pool)", recovery->name);
+        if (rf_pool_room_left(guest->node, pool) < needed)
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "pool %s has no room for the backup beside its reserve; free up space there, or select "
+                           "another with --pool",
+                           pool);
+    }
+    return 0;
+}
+
+int rf_recovery_lead(rf_runner *runner, const json_t *answers, const char *off, bool check, rf_error **err)
+{
+    rf_autolock struct rf_lock alone = {0};
+    rf_autocluster rf_cluster *cluster = !check && lock_node(&alone, err) < 0 ? NULL : rf_cluster_load("", err);
+    const char *node;
+    json_t *answer;
+    if (!cluster || !rf_same(cluster->leader->id, off))
+        return cluster ? 0 : -1;
+    json_object_foreach((json_t *)answers, node, answer)
+    {
+        if (rf_rpc_key_refused(answer))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "%s is running and refuses this node's key, so this node was replaced or removed", node);
+    }
+    if (rf_cluster_majority(cluster, answers, off, err) < 0)
+        return rf_wrap(err, "cannot take the leadership over");
+    return check ? 0 : rf_cluster_lead_after(cluster, runner, answers, err);
+}
+
 struct run {
     struct rf_recovery *recovery;
     const struct step *todo[RF_COUNT(steps)];
@@ -450,8 +498,22 @@ void rf_recovery_follow(const struct rf_recovery *recovery, const json_t *choice
     const enum rf_data_kind kind = rf_candidate_kind(candidate_of(choice));
     if (recovery->answers)
         rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT), NULL);
-    if (backup_of(choice) || kind == RF_DATA_KEPT || kind == RF_DATA_SURVIVING)
+    if (kind != RF_DATA_COPY && kind != RF_DATA_SHARED) /* present disks may be from an interrupted recovery */
         rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), NULL);
+}
+
+static int report_failure(const struct rf_recovery *recovery, const rf_error *cause, rf_error **err)
+{
+    const rf_node_model *model = recovery->guest ? recovery->guest->node : NULL;
+    const char *name = recovery->name;
+    rf_autojson json_t *record = rf_operation_load("", name);
+    rf_autofree char *text = rf_error_text(cause);
+    if (!model || record || rf_domain_process(name) || way_of(recovery->guest, recovery->choice) == BY_START ||
+        !rf_guest_is_local(recovery->guest) || !rf_node_has_images(model, name))
+        return rf_fail(err, RF_FAILED, "%s", text);
+    return rf_fail(err, RF_FAILED,
+                   "%s; %s is off, and 'richtfest guest start %s' starts it on the disks that it has now", text, name,
+                   name);
 }
 
 int rf_recovery_run(struct rf_recovery *recovery, json_t *choice, rf_error **err)
@@ -474,7 +536,7 @@ int rf_recovery_run(struct rf_recovery *recovery, json_t *choice, rf_error **err
     const int result = rf_stages_run(stages, &run, recovery->name, recovery->env, kill_at, &error);
     rf_autoerror rf_error *failure = run.failure;
     rf_lock_release(&recovery->claim);
-    return result < 0 ? rf_fail_as(err, RF_FAILED, failure ?: error) : 0;
+    return result < 0 ? report_failure(recovery, failure ?: error, err) : 0;
 }
 
 int rf_recovery_sync(rf_runner *runner, json_t **ret_answers, rf_error **err)

@@ -30,6 +30,12 @@ void rf_recovery_close(struct rf_recovery *recovery);
 /* Refuses what is known to fail, before anything has changed. */
 int rf_recovery_check(const struct rf_recovery *recovery, const json_t *choice, rf_error **err);
 
+/* The same for the pool space of a download that has not begun. */
+int rf_recovery_check_space(const struct rf_recovery *recovery, const json_t *choice, rf_error **err);
+
+/* Makes this node the leader if that is the member `off`, which is powered off. With `check`, it only refuses. */
+int rf_recovery_lead(rf_runner *runner, const json_t *answers, const char *off, bool check, rf_error **err);
+
 /* A sentence for each step, as an array that the caller owns. */
 json_t *rf_recovery_describe(const struct rf_recovery *recovery, const json_t *choice);
 

@@ -98,6 +98,16 @@ static int left(const rf_node_model *model, const char *path, uint64_t *ret_left
     return shares;
 }
 
+uint64_t rf_pool_room_left(const rf_node_model *model, const char *pool)
+{
+    rf_autofree char *directory = rf_pool_directory(model->root, pool);
+    uint64_t bytes = 0;
+    pthread_mutex_lock(&model->room->lock);
+    left(model, directory, &bytes, NULL);
+    pthread_mutex_unlock(&model->room->lock);
+    return bytes;
+}
+
 static int wait_for_room(struct rf_step_env *env, const rf_node_model *model, const char *path, uint64_t bytes,
                          uint64_t *ret_left, rf_error **err)
 {

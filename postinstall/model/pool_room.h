@@ -63,3 +63,6 @@ uint64_t rf_pool_kept_free(uint64_t size);
 /* What a model holds of it. */
 struct rf_pool_room *rf_pool_room_new(void);
 void rf_pool_room_free(struct rf_pool_room *room);
+
+/* The bytes that new images may take in the pool, beyond its reserve; 0 if it cannot be asked. */
+uint64_t rf_pool_room_left(const rf_node_model *model, const char *pool);

@@ -96,6 +96,8 @@ RECORD(RF_REC_SURVEY, STATE "backup/survey.json", 64 * MIB, 0, 0, "The findings 
 RECORD(RF_REC_SURVEY_COPY, STATE "backup/survey-copy.json", 64 * MIB, 0, 0, "The same for the off-site copy")
 RECORD(RF_REC_SURVEY_DAMAGE, STATE "backup/survey-damage.json", 64 * MIB, 0, 0, "The repository is damaged.")
 RECORD(RF_REC_SURVEY_FAILURE, STATE "backup/survey-failure.json", 64 * MIB, 0, 0, "Why it could not be listed")
+RECORD(RF_REC_UNREADABLE_BACKUPS, STATE "backup/unreadable/*.json", MIB, 0, 0,
+       "The guest's backups that a restore could not read")
 RECORD(RF_REC_EXPIRY_CLOCK, STATE "snapshot-clock.json", 4 * KIB, 0, 0,
        "When snapshots were last checked for expiry, to notice a jump of the clock")
 RECORD(RF_REC_BACKUP_FILES, STATE "backup/files.json", 256 * MIB, 0, 0,

@@ -316,6 +316,8 @@ static int download_and_swap(struct rf_backup *backup, const struct rf_node_gues
     const struct rf_download download = {snapshot, stage, adopt ? RF_RESTORE_COMPLETE : request->mode,
                                          replica_bytes(backup->env->runner, guest), .skipped = adopt};
     const int disks = stage ? rf_backup_download(backup, guest, &download, err) : -1;
+    if (disks >= 0 || (err && rf_error_has(*err, RF_ERROR_UNUSABLE)))
+        rf_missed_note_readable(guest, snapshot, disks >= 0);
     if (stage && disks < 0 && !rf_partial_next(guest, snapshot, 1)) /* there is nothing to resume */
         rf_partial_remove(guest, NULL);
     if (disks < 0 || (request->lock && request->lock(&held, err) < 0))

@@ -159,21 +159,24 @@ char *rf_data_unretired(const struct rf_node_guest *guest, const struct rf_incom
 
 const json_t *rf_data_completion(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate)
 {
-    const json_t *candidates = json_object_get(found, "candidates"), *fallback = NULL;
+    const json_t *candidates = json_object_get(found, "candidates"), *chosen = NULL;
     const struct rf_lineage own = rf_lineage_of(guest);
-    const char *known = rf_json_string(candidate, "lineage"), *lineage = known ?: own.id;
+    const char *known = rf_json_string(candidate, "lineage");
     rf_autofree char *missing = rf_candidate_missing(candidate);
+    int highest = 0;
     if (!missing && rf_candidate_kind(candidate) != RF_DATA_SURVIVING)
         return NULL;
     for (size_t i = 0; i < json_array_size(candidates); i++) {
         const json_t *backup = json_array_get(candidates, i);
-        if (!rf_candidate_is_backup(backup) || rf_candidate_state(backup) > RF_DATA_DOUBTFUL)
-            continue;
-        if (rf_json_is(backup, "lineage", lineage))
-            return backup;
-        fallback = fallback ?: backup;
+        const bool same = rf_json_is(backup, "lineage", known ?: own.id);
+        const int merit = 1 + 2 * same + (rf_candidate_state(backup) == RF_DATA_USABLE);
+        if (rf_candidate_is_backup(backup) && rf_candidate_state(backup) <= RF_DATA_DOUBTFUL && (same || !known) &&
+            merit > highest) {
+            highest = merit;
+            chosen = backup;
+        }
     }
-    return known ? NULL : fallback;
+    return chosen;
 }
 
 /* Lower is better. What was given up is the last resort, and so is an earlier disk of a guest that has its own. */
@@ -215,43 +218,63 @@ const json_t *rf_data_propose(const json_t *found, const struct rf_node_guest *g
     return complete && !rf_candidate_is_backup(complete) ? complete : best(found, guest, others, false);
 }
 
-static void add_silent_doubts(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate,
-                              json_t *doubts)
+static bool is_current(const json_t *candidate)
 {
-    const json_t *backup = rf_candidate_is_backup(candidate) ? candidate : rf_data_completion(found, guest, candidate);
-    const struct rf_incoming incoming = {"the chosen data", .kind = RF_INCOMING_COPY,
-                                         .pools = json_object_get(backup, "pools")};
-    rf_autofree char *silent = describe_silent(found, guest, &incoming);
-    const char *missed = rf_json_string(rf_data_silent(found, "backup", NULL), "reason");
-    if (silent)
-        json_array_append_new(doubts, json_string(silent));
-    if (missed && backup)
-        json_array_append_new(doubts, json_string(missed));
-    if (rf_data_silent(found, "repository", NULL) && rf_candidate_kind(candidate) != RF_DATA_COPY)
-        json_array_append_new(doubts, json_sprintf("the repository cannot be opened, and may have a newer backup of %s",
-                                                   guest->asked->name));
+    rf_autofree char *missing = rf_candidate_missing(candidate);
+    return rf_candidate_kind(candidate) <= RF_DATA_SHARED && !missing &&
+           rf_candidate_state(candidate) == RF_DATA_USABLE;
 }
 
-json_t *rf_data_doubts(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate)
+static const json_t *backup_for(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate)
+{
+    return rf_candidate_is_backup(candidate) ? candidate : rf_data_completion(found, guest, candidate);
+}
+
+json_t *rf_data_unknowns(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate)
+{
+    const struct rf_incoming incoming = {"the chosen data", .kind = RF_INCOMING_COPY,
+                                         .pools = json_object_get(backup_for(found, guest, candidate), "pools")};
+    if (is_current(candidate))
+        return json_array();
+    rf_autofree char *silent = describe_silent(found, guest, &incoming);
+    const bool unlisted = rf_data_silent(found, "repository", NULL) && rf_candidate_kind(candidate) != RF_DATA_COPY;
+    return json_pack("[s*,o*]", silent,
+                     unlisted ? json_sprintf("the repository cannot be opened, and may have a newer backup of %s",
+                                             guest->asked->name)
+                              : NULL);
+}
+
+const json_t *rf_data_newer(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate,
+                            const json_t *seen)
 {
     const json_t *candidates = json_object_get(found, "candidates");
-    rf_autofree char *missing = rf_candidate_missing(candidate);
+    for (size_t i = 0; i < json_array_size(candidates); i++) {
+        const json_t *other = json_array_get(candidates, i);
+        const bool given_up = rank(found, guest, other) == RF_DATA_GIVEN_UP || rf_json_true(other, "replaced");
+        const bool kept =
+            rf_candidate_kind(other) == RF_DATA_PRESENT && !rf_guest_restoring(guest); /* as the plan says */
+        if (!given_up && !kept && !rf_json_contains(seen, rf_json_field(other, "id")) &&
+            rf_version_newer(rf_version_of(other), rf_version_of(candidate)))
+            return other;
+    }
+    return NULL;
+}
+
+json_t *rf_data_doubts(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate,
+                       const json_t *seen)
+{
+    const char *missed = rf_json_string(rf_data_silent(found, "backup", NULL), "reason");
+    const json_t *newer = rf_data_newer(found, guest, candidate, seen);
     json_t *doubts = json_array();
-    if (rf_candidate_kind(candidate) <= RF_DATA_SHARED && !missing && rf_candidate_state(candidate) == RF_DATA_USABLE)
+    if (is_current(candidate))
         return doubts;
-    if (rank(found, guest, candidate) != RF_DATA_USABLE)
+    if (!seen && rank(found, guest, candidate) != RF_DATA_USABLE)
         json_array_append_new(doubts, json_sprintf("%s may not be the right data: %s", rf_json_field(candidate, "id"),
                                                    rf_json_string(candidate, "remark") ?: "it is of another disk"));
-    for (size_t i = 0; i < json_array_size(candidates) && json_array_get(candidates, i) != candidate; i++) {
-        const json_t *newer = json_array_get(candidates, i);
-        const bool given_up = rank(found, guest, newer) == RF_DATA_GIVEN_UP || rf_json_true(newer, "replaced");
-        if (given_up || (rf_candidate_kind(newer) == RF_DATA_PRESENT && !rf_guest_restoring(guest)))
-            continue; /* the plan says that the present disks are kept */
-        rf_autofree char *text = describe_newer(newer, guest->asked->name, "the chosen data", true);
-        json_array_append_new(doubts, json_string(text));
-        break;
-    }
-    add_silent_doubts(found, guest, candidate, doubts);
+    rf_autofree char *text = newer ? describe_newer(newer, guest->asked->name, "the chosen data", true) : NULL;
+    json_array_append_new(doubts, json_string(text));
+    if (!seen && missed && backup_for(found, guest, candidate))
+        json_array_append_new(doubts, json_string(missed));
     return doubts;
 }
 

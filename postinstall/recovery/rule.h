@@ -36,8 +36,18 @@ const json_t *rf_data_propose(const json_t *found, const struct rf_node_guest *g
 /* The backup that supplies what `candidate` lacks: disks, or the passwords and firmware state. Borrowed, or NULL. */
 const json_t *rf_data_completion(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate);
 
-/* Warnings about what may be newer than `candidate`, as an array of sentences that the caller owns. */
-json_t *rf_data_doubts(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate);
+/* The newest other data that has writes which `candidate` lacks, apart from the ids in the array `seen`, which may be
+ * NULL. Borrowed, or NULL. */
+const json_t *rf_data_newer(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate,
+                            const json_t *seen);
+
+/* Warnings against `candidate`, as an array of sentences that the caller owns. If the administrator has `seen` an
+ * earlier search, only what is new. */
+json_t *rf_data_doubts(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate,
+                       const json_t *seen);
+
+/* The same about the places that did not answer, and that may have newer data. */
+json_t *rf_data_unknowns(const json_t *found, const struct rf_node_guest *guest, const json_t *candidate);
 
 /* {PATH: GUEST} for the surviving images in this node's pools that may be a guest's newest data. The caller owns it. */
 json_t *rf_data_irreplaceable(const rf_node_model *model);

@@ -122,7 +122,7 @@ static json_t *backup_candidate(const struct rf_series *series, const json_t *sn
 {
     rf_autofree char *id = rf_format("%.8s", rf_json_string(snapshot, "id"));
     json_t *backup = rf_candidate_new(kind, id, rf_version_of(snapshot).time);
-    for (const char *const *key = RF_ARGV("lineage", "epoch", "term", "pools"); *key; key++)
+    for (const char *const *key = RF_ARGV("lineage", "epoch", "term", "pools", "size"); *key; key++)
         json_object_set(backup, *key, json_object_get(snapshot, *key));
     json_object_set(backup, "snapshot", json_object_get(snapshot, "id"));
     if (rf_series_owns(series, snapshot) && *series->lineage.id) /* also one from before lineages */
@@ -145,6 +145,17 @@ static void add_backups(json_t *found, const struct rf_series *series, const jso
         if (rf_series_names(series, snapshot) &&
             !(offsite && rf_snapshot_find(first, rf_json_string(snapshot, "original"))))
             add(found, backup_candidate(series, snapshots, snapshot, offsite ? RF_DATA_OFFSITE : RF_DATA_BACKUP), NULL);
+    }
+}
+
+/* The repository may have been repaired since, so the administrator can still choose one. */
+static void mark_unreadable(json_t *found, const struct rf_node_guest *guest)
+{
+    const json_t *candidates = json_object_get(found, "candidates");
+    for (size_t i = 0; i < json_array_size(candidates); i++) {
+        json_t *backup = json_array_get(candidates, i);
+        if (rf_candidate_is_backup(backup) && rf_missed_unreadable(guest, rf_json_field(backup, "snapshot")))
+            rf_candidate_mark(backup, RF_DATA_DOUBTFUL, "a restore could not read it");
     }
 }
 
@@ -191,6 +202,7 @@ static int search_backups(json_t *found, struct rf_step_env *env, const struct r
         add_failure(found, "offsite", profile->backup.copy.repository, second_failure);
     add_backups(found, &series, backup.snapshots, backup.snapshots);
     add_backups(found, &series, copied, backup.snapshots);
+    mark_unreadable(found, guest);
     add_missed(found, &backup, guest, &series);
     if (at && first_failure && !copied)
         return rf_fail_as(err, RF_FAILED, first_failure);

@@ -11,6 +11,7 @@
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/newest.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/record.h"
 
 #include <sys/stat.h>
 
@@ -146,4 +147,19 @@ int rf_missed_refuse_later(const struct rf_backup *backup, const struct rf_node_
                    "a restore of %s failed on %s, when its newest backup was %.8s; backup %.8s was taken since, so "
                    "choose one with --at ID",
                    series.name, date, rf_json_string(meant, "id"), rf_json_string(chosen, "id"));
+}
+
+void rf_missed_note_readable(const struct rf_node_guest *guest, const char *id, bool readable)
+{
+    const struct rf_record record = rf_record(guest->node->root, RF_REC_UNREADABLE_BACKUPS, guest->asked->name);
+    rf_autojson json_t *ids = rf_record_load(record) ?: json_object();
+    if ((readable ? json_object_del(ids, id) : json_object_set_new(ids, id, json_true())) == 0)
+        rf_record_save(record, ids, NULL);
+}
+
+bool rf_missed_unreadable(const struct rf_node_guest *guest, const char *id)
+{
+    rf_autojson json_t *ids =
+        rf_record_load(rf_record(guest->node->root, RF_REC_UNREADABLE_BACKUPS, guest->asked->name));
+    return rf_json_true(ids, id);
 }

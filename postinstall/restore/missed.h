@@ -20,3 +20,7 @@ void rf_missed_note_failure(const struct rf_node_guest *guest);
 /* Fails, naming both, if `chosen` was taken after such a failure: it may hold what the restore was meant to undo. */
 int rf_missed_refuse_later(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
                            rf_error **err);
+
+/* Remembers whether a restore could read the backup with this id, and tells. */
+void rf_missed_note_readable(const struct rf_node_guest *guest, const char *id, bool readable);
+bool rf_missed_unreadable(const struct rf_node_guest *guest, const char *id);

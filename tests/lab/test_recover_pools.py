@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The newest data survives a rebuild, a full pool and a restore."""
 
+import json
+import types
+
 import pytest
 
 from richtfest_lab.benches.container import TOP, wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest
-from richtfest_lab.operations.cases import problems, refused
+from richtfest_lab.operations.cases import kill_restore, problems, refused
 from richtfest_lab.operations.recovery import fill, plans
 from richtfest_lab.operations.recovery_site import (
     REPLICATED,
@@ -161,3 +164,32 @@ def test_a_member_of_release_0_3_works_with_this_one(lab, program):
         richtfest(old, "backup restore app")
         richtfest(old, "guest start app")
         assert runs(old, "app") == [3, 3] and runs(old, "box") == [4, 4]
+
+
+def test_a_recovery_notices_what_has_changed_since_its_plan(lab, program):
+    """A backup turns out to be unreadable, and the dead host returns during a recovery."""
+    with opened(lab.folder, program, {"app": guest()}) as site:
+        n1, n2 = site.nodes[1], site.nodes[2]
+        data = site.folder / "restic/customer/data"
+        save(n1, "app", 1, "backup run")
+        before = set(data.glob("*/*"))
+        save(n1, "app", 2, "backup run")
+        write(n1, "app", 3)
+        for node in (n1, n2):
+            richtfest(node, "cluster sync")
+        for pack in set(data.glob("*/*")) - before:
+            pack.write_bytes(bytes(pack.stat().st_size))
+        n1.power_off()
+        refused(n2, "richtfest guest recover --from n1 --yes")
+        assert "a restore could not read it" in refused(n2, "richtfest guest recover app --yes")
+        kill_restore(types.SimpleNamespace(host=n2), "richtfest guest recover app --yes --discard-newer", "recover",
+                     "app")
+        n1.start()
+        richtfest(n1, "apply --node", check=False)
+        richtfest(n1, "cluster sync")
+        assert "the kept disks of app on n1" in refused(n2, "richtfest guest recover app --yes")
+        recover(n2, "app", "2")
+        assert runs(n1, "app") == [3, 3]
+        n2.power_off()
+        assert "is the leader now" in recover(n1, "--from n2")
+        assert json.loads(n1.path(f"{STATE}/cluster/bundle.json").read_text())["leader"] == "n1"

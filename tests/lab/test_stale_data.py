@@ -513,7 +513,7 @@ def test_an_interrupted_recovery_continues_with_its_choice(model):
         model.command("backup", None)
     kill_restore(model, f"richtfest guest recover box --yes --at {next(iter(model.backups))}", "recover")
     assert "repeat 'richtfest guest recover box'" in refused(model.host, "richtfest guest start box")
-    assert "continue the interrupted recovery" in richtfest(model.host, "guest recover box", input="y\n")
+    assert "Continue the interrupted recovery" in richtfest(model.host, "guest recover box", input="y\n")
     model.replaced(older)
 
 

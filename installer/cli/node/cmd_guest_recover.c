@@ -4,17 +4,19 @@
 #include "installer/cli/frame.h"
 #include "installer/jobs/recover_choice.h"
 #include "installer/run/audit.h"
+#include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/recovery/rule.h"
 
+#include <poll.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #define SPOOL RF_STATE_DIR "/report-backup.spool"
-enum { BACKUPS_SHOWN = 3 };
+enum { BACKUPS_SHOWN = 3, ANSWER_MINUTES = 15 };
 
 struct options {
     struct rf_recover_request request;
@@ -27,6 +29,8 @@ struct guests {
     size_t count;
     json_t *found; /* the result of rf_recover_plan for each */
     json_t *answers;
+    char *off;     /* the silent node that they were on, or NULL */
+    bool takeover; /* it is the leader */
 };
 
 static void guests_clear(struct guests *guests)
@@ -36,6 +40,7 @@ static void guests_clear(struct guests *guests)
     free(guests->items);
     json_decref(guests->found);
     json_decref(guests->answers);
+    free(guests->off);
 }
 
 static json_t *plan_of(const json_t *found, size_t number)
@@ -113,19 +118,22 @@ static void print_plans(const json_t *found)
         const json_t *steps = json_object_get(plan_of(found, number), "steps");
         const json_t *doubts = json_object_get(plan_of(found, number), "doubts");
         if (plan_of(found, 1))
-            puts(number ? "\n2. Go back to older data, if the newest is ruined:" : "\n1. Keep the newest data:");
+            printf("\n%zu. %s:\n", number + 1, rf_json_field(plan_of(found, number), "title"));
         else
-            puts(rf_json_true(found, "resumed") ? "\nTo continue the interrupted recovery:" : "\nPlan:");
+            printf("\n%s:\n", rf_json_field(plan_of(found, number), "title"));
         for (size_t i = 0; i < json_array_size(steps); i++)
             print_line("  - %s", json_string_value(json_array_get(steps, i)));
         for (size_t i = 0; i < json_array_size(doubts); i++)
             print_line("  Warning: %s", json_string_value(json_array_get(doubts, i)));
     }
+    if (rf_json_string(found, "note"))
+        print_line("Note: %s", rf_json_field(found, "note"));
     puts("");
 }
 
-static void print_all(const json_t *all)
+static void print_all(const struct guests *guests)
 {
+    const json_t *all = guests->found;
     for (size_t i = 0; i < json_array_size(all); i++) {
         const json_t *found = json_array_get(all, i);
         if (json_object_get(found, "candidates"))
@@ -134,6 +142,8 @@ static void print_all(const json_t *all)
             print_line("%s is left out: %s", rf_json_field(found, "guest"), rf_json_field(found, "refusal"));
         print_plans(found);
     }
+    if (guests->takeover)
+        printf("This node takes the cluster's leadership over from %s.\n", guests->off);
     fflush(stdout);
 }
 
@@ -166,8 +176,8 @@ static json_t *names_of(struct rf_call *call, const json_t *answers, rf_error **
         rf_fail(err, RF_BAD_MACHINE, "'%s' is not a member of this node's cluster", from);
     else if (from && (rf_same(from, node.profile->node.id) || rf_rpc_result(answers, from)))
         rf_fail(err, RF_BAD_MACHINE,
-                "%s is running; 'richtfest guest move' moves its guests, and 'richtfest guest recover GUEST' there "
-                "recovers one",
+                "%s is running; 'richtfest guest move' moves its guests, and 'richtfest guest recover GUEST' on a "
+                "guest's node recovers one",
                 from);
     else
         return call->count ? json_pack("[o]", json_string_nocheck(call->words[0]))
@@ -202,44 +212,47 @@ static int plan_all(struct rf_call *call, struct guests *guests, bool claim, rf_
 }
 
 /* The node that must be off, or NULL. */
-static const char *silent_host(const json_t *all)
+static int find_silent_host(struct rf_call *call, struct guests *guests, rf_error **err)
 {
-    const char *off = NULL;
-    for (size_t i = 0; !off && i < json_array_size(all); i++)
-        off = rf_json_string(choice_of(json_array_get(all, i), 0), "off");
-    return off;
+    const char *off = ((const struct options *)call->options)->from;
+    for (size_t i = 0; !off && i < guests->count; i++)
+        off = rf_json_string(choice_of(json_array_get(guests->found, i), 0), "off");
+    rf_autocluster rf_cluster *cluster = off ? rf_cluster_load("", NULL) : NULL;
+    guests->off = rf_strdup(off);
+    guests->takeover = cluster && rf_same(cluster->leader->id, off);
+    return guests->takeover ? rf_recovery_lead(rf_call_runner(call), guests->answers, off, true, err) : 0;
 }
 
 /* --yes is given before the plan is known, and so covers neither a silent host nor newer data. */
-static int check_unattended(const struct options *options, const json_t *all, rf_error **err)
+static int check_unattended(const struct options *options, const struct guests *guests, rf_error **err)
 {
-    const bool chosen = options->discard_newer || options->request.use || options->request.at;
-    if (silent_host(all) && !options->from)
-        return rf_fail(err, RF_BAD_MACHINE, "make sure that %s is powered off, then add --from %s", silent_host(all),
-                       silent_host(all));
-    for (size_t i = 0; !chosen && i < json_array_size(all); i++) {
-        rf_autofree char *doubts = rf_json_join(json_object_get(plan_of(json_array_get(all, i), 0), "doubts"), "; ");
-        if (doubts)
+    if (guests->off && !options->from)
+        return rf_fail(err, RF_BAD_MACHINE, "make sure that %s is powered off, then add --from %s", guests->off,
+                       guests->off);
+    for (size_t i = 0; !options->discard_newer && i < guests->count; i++) {
+        const json_t *plan = plan_of(json_array_get(guests->found, i), 0);
+        rf_autofree char *doubts = rf_json_join(json_object_get(plan, "doubts"), "; ");
+        if (rf_json_false(plan, "safe"))
             return rf_fail(err, RF_BAD_MACHINE, "%s; to go on all the same, add --" RF_DISCARD_NEWER, doubts);
     }
     return 0;
 }
 
-/* Returns the index of the chosen plan. */
-static int ask(const json_t *all, rf_error **err)
+/* Returns the index of the chosen plan. The claims stop the guests' backups, so it does not wait for ever. */
+static int ask(const struct guests *guests, rf_error **err)
 {
-    const bool two = json_array_size(all) == 1 && plan_of(json_array_get(all, 0), 1);
+    const bool two = guests->count == 1 && plan_of(json_array_get(guests->found, 0), 1);
     char line[32] = "";
-    if (silent_host(all))
-        printf("%s does not answer. It must be powered off, or its guests would run twice.\nIs it off, and shall this "
-               "plan run? [y/N] ",
-               silent_host(all));
-    else
-        fputs(two ? "No disk is deleted. Run plan 1 or 2? Anything else cancels: "
-                  : "No disk is deleted. Run this plan? [y/N] ",
-              stdout);
+    if (guests->off)
+        printf("%s does not answer. It must be powered off, or its guests would run twice. Go on only if it is.\n",
+               guests->off);
+    fputs(two ? "No disk is deleted. Run plan 1 or 2? Anything else cancels: "
+              : "No disk is deleted. Run this plan? [y/N] ",
+          stdout);
     fflush(stdout);
-    if (!fgets(line, sizeof(line), stdin) || !isatty(STDIN_FILENO))
+    const bool answered =
+        poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, ANSWER_MINUTES * 60 * 1000) > 0;
+    if (!answered || !fgets(line, sizeof(line), stdin) || !isatty(STDIN_FILENO))
         puts("");
     line[strcspn(line, " \r\n")] = '\0';
     if (!strcasecmp(line, "y") || !strcasecmp(line, "yes") || (two && rf_same(line, "1")))
@@ -268,6 +281,10 @@ static int run_all(struct rf_call *call, struct guests *guests, size_t number)
     rf_autofree char *failures = NULL, *results = NULL;
     rf_autoerror rf_error *error = NULL;
     rf_call_report(call, call->node.profile, SPOOL);
+    if (guests->takeover && rf_recovery_lead(rf_call_runner(call), guests->answers, guests->off, false, &error) < 0)
+        return rf_call_end(call, error, NULL);
+    if (guests->takeover)
+        results = rf_strdup("this node is the leader now");
     for (size_t turn = 0; turn < 2 * guests->count; turn++) {
         const json_t *found = json_array_get(guests->found, turn % guests->count);
         struct rf_recovery *recovery = &guests->items[turn % guests->count];
@@ -291,6 +308,8 @@ static int run_all(struct rf_call *call, struct guests *guests, size_t number)
     for (size_t i = 0; i < guests->count; i++)
         if (choice_of(json_array_get(guests->found, i), number))
             rf_recovery_follow(&guests->items[i], choice_of(json_array_get(guests->found, i), number));
+    if (guests->takeover)
+        rf_run_argv(rf_call_runner(call), RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT), NULL);
     if (failures)
         rf_fail(&error, RF_FAILED, "%s%s%s", failures, results ? "\n" : "", results ?: "");
     return rf_call_end(call, error, results ?: "that node has no guest left to recover");
@@ -310,19 +329,21 @@ static int recover(struct rf_call *call, rf_error **err)
     const struct options *options = call->options;
     const bool only_plan = options->dry_run || (call->json && !options->yes);
     RF_CLEANUP(guests_clear) struct guests guests = {.found = json_array()};
-    if (plan_all(call, &guests, !only_plan, err) < 0)
+    if (plan_all(call, &guests, !only_plan, err) < 0 || find_silent_host(call, &guests, err) < 0)
         return -1;
     if (call->json && only_plan)
-        return rf_call_print(call, json_pack("{s:O}", "guests", guests.found), NULL);
+        return rf_call_print(
+            call, json_pack("{s:O,s:s*,s:b}", "guests", guests.found, "off", guests.off, "takeover", guests.takeover),
+            NULL);
     if (!call->json)
-        print_all(guests.found);
-    if (only_refusal(guests.found))
+        print_all(&guests);
+    if (only_refusal(guests.found) && (call->count || !guests.takeover))
         return rf_fail(err, RF_BAD_MACHINE, "%s", only_refusal(guests.found));
-    if (!guests.count)
+    if (!guests.count && !guests.takeover)
         return run_all(call, &guests, 0);
     if (only_plan)
         return 0;
-    const int number = options->yes ? check_unattended(options, guests.found, err) : ask(guests.found, err);
+    const int number = options->yes ? check_unattended(options, &guests, err) : ask(&guests, err);
     return number < 0 ? -1 : run_all(call, &guests, (size_t)number);
 }
 

@@ -104,9 +104,9 @@ def damage_repairably(image):
         os.pwrite(file.fileno(), bytes(2), int.from_bytes(os.pread(file.fileno(), 8, refcount_table), "big"))
 
 
-def kill_restore(model, line="richtfest backup restore box", operation="restore"):
+def kill_restore(model, line="richtfest backup restore box", operation="restore", name="box"):
     with node_locked(model.host):
-        job, pid = held(model, operation, line, model.host.path(f"{POOL}/backup/box.partial"))
+        job, pid = held(model, operation, line, model.host.path(f"{POOL}/backup/{name}.partial"))
     model.host.run("kill", "-KILL", pid)
     job.finish()
 

@@ -86,7 +86,7 @@ class Emergencies(Data):
         try:
             self.host.run("richtfest", "guest", "start", "box", check=False)
             wait_for(lambda: state(self.host) == "paused", "the failed write", 60, 0.2)
-            self.run_recovery(self.host, "box --pool main", random, ["move", "start"])
+            self.run_recovery(self.host, random.choice(["box", "box --pool main"]), random, ["move", "start"])
         finally:
             self.host.run("rm", f"{BULK_MOUNT}/filler", f"{BULK_MOUNT}/rest")
         assert state(self.host) == "running" and not any(path.startswith(BULK) for path in self.paths)

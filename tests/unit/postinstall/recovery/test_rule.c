@@ -65,7 +65,7 @@ static void the_newest_usable_data_is_proposed(void **state)
     assert_string_equal(proposal(false), "present");
     rf_candidate_mark(copy, RF_DATA_DAMAGED, "errors");
     assert_string_equal(proposal(true), "new");
-    rf_autojson json_t *doubts = rf_data_doubts(found, guest(), rf_data_propose(found, guest(), true));
+    rf_autojson json_t *doubts = rf_data_doubts(found, guest(), rf_data_propose(found, guest(), true), NULL);
     assert_int_equal(json_array_size(doubts), 1);
 }
 
