@@ -46,7 +46,9 @@ CHECK(member_unreachable)
 {
     const char *node = rf_json_field(item, "node");
     if (rf_json_false(item, "reachable"))
-        finding->message = rf_format("cluster member %s is unreachable; see 'sudo richtfest status --cluster'", node);
+        finding->message = rf_format("cluster member %s is unreachable; see 'sudo richtfest status --cluster', and if "
+                                     "it is dead, run 'sudo richtfest guest recover --from %s'",
+                                     node, node);
     else if (mesh_disconnected(report, node))
         finding->message =
             rf_format("there is no mesh connection to cluster member %s; see 'sudo richtfest status'", node);

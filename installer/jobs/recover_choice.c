@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/operation_record.h"
@@ -75,8 +76,8 @@ static void plan_alternative(const struct planning *planning, const char *title,
     if (!candidate || plan_candidate(planning, title, candidate, &why) == 0)
         return;
     rf_autofree char *text = rf_error_text(why);
-    json_object_set_new(planning->found, "note",
-                        json_sprintf("%s cannot be offered: %s", rf_json_field(candidate, "id"), text));
+    json_array_append_new(json_object_get(planning->found, "notes"),
+                          json_sprintf("%s cannot be offered: %s", rf_json_field(candidate, "id"), text));
 }
 
 /* A restore or import leaves the guest undefined: these disks are its result, and have not run yet. */
@@ -84,6 +85,17 @@ static bool lacks_only_start(const struct rf_node_guest *guest, const json_t *pr
 {
     rf_autofree char *missing = rf_candidate_missing(present);
     return !missing && !rf_domain_listed(guest->node->libvirt, guest->asked->name);
+}
+
+static const json_t *newest_backup(const json_t *found)
+{
+    const json_t *candidates = json_object_get(found, "candidates");
+    for (size_t i = 0; i < json_array_size(candidates); i++) {
+        const json_t *candidate = json_array_get(candidates, i);
+        if (rf_candidate_is_backup(candidate) && rf_candidate_state(candidate) == RF_DATA_USABLE)
+            return candidate;
+    }
+    return NULL;
 }
 
 static int plan_proposal(const struct planning *planning, rf_error **err)
@@ -96,9 +108,12 @@ static int plan_proposal(const struct planning *planning, rf_error **err)
                        json_array_size(json_object_get(planning->found, "silent")) ? " in the places that answer" : "");
     if (plan_candidate(planning, "Keep the newest data", proposal, err) < 0)
         return -1;
-    if (rf_candidate_kind(proposal) == RF_DATA_PRESENT && !lacks_only_start(guest, proposal))
-        plan_alternative(planning, "Go back to older data, if the newest is ruined",
-                         rf_data_propose(planning->found, guest, true));
+    if (rf_candidate_kind(proposal) != RF_DATA_PRESENT || lacks_only_start(guest, proposal))
+        return 0;
+    const json_t *other = rf_data_propose(planning->found, guest, true);
+    plan_alternative(planning, "Go back to older data, if the newest is ruined", other);
+    if (other && !rf_candidate_is_backup(other))
+        plan_alternative(planning, "Go back to the backup, if that data is ruined too", newest_backup(planning->found));
     return 0;
 }
 
@@ -139,8 +154,8 @@ static int leave_full_pool(struct planning *planning, rf_error **err)
             planning->pool = pool;
     }
     if (full && planning->pool)
-        json_object_set_new(
-            planning->found, "note",
+        json_array_append_new(
+            json_object_get(planning->found, "notes"),
             json_sprintf("pool %s is full; if you free up space there instead, the guest resumes and loses no write",
                          full));
     if (!full || planning->pool)
@@ -155,20 +170,48 @@ static bool has_failed(const struct rf_node_guest *guest, const json_t *begun)
     return rf_missed_unreadable(guest, rf_json_field(backup, "snapshot"));
 }
 
+/* Its "@NODE" may be left out if only one candidate then has the id. */
+static const json_t *with_id(const json_t *candidates, const char *id)
+{
+    rf_autofree char *prefix = rf_format("%s@", id);
+    const json_t *match = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(candidates); i++)
+        if (rf_starts_with(rf_json_field(json_array_get(candidates, i), "id"), prefix) && !count++)
+            match = json_array_get(candidates, i);
+    return rf_json_find(candidates, "id", id) ?: count == 1 ? match : NULL;
+}
+
 static int plan(struct planning *planning, const char *id, rf_error **err)
 {
     const struct rf_node_guest *guest = planning->guest;
-    const json_t *candidate = id ? rf_json_find(json_object_get(planning->found, "candidates"), "id", id) : NULL;
+    const json_t *candidate = id ? with_id(json_object_get(planning->found, "candidates"), id) : NULL;
     rf_autojson json_t *record = rf_operation_load(guest->node->root, guest->asked->name);
     json_t *begun = json_object_get(record, "recover");
     if (id && !candidate)
-        return rf_fail(err, RF_BAD_MACHINE, "%s has no data with the id '%s'", guest->asked->name, id);
+        return rf_fail(err, RF_BAD_MACHINE, "%s has no data with the id '%s'; --use takes one from the list",
+                       guest->asked->name, id);
     if (!id && begun && !has_failed(guest, begun))
         return plan_resumption(planning, begun, err);
     const char *holder = rf_json_string(candidate, "node") ?: guest->node->profile->node.id;
     if (rf_same(holder, guest->node->profile->node.id) && leave_full_pool(planning, err) < 0)
         return -1;
     return candidate ? plan_candidate(planning, "Use the chosen data", candidate, err) : plan_proposal(planning, err);
+}
+
+/* They are part of the present disks, and a rollback is usually the better remedy for a failed change. */
+static void note_snapshots(const struct rf_node_guest *guest, json_t *found)
+{
+    const char *name = guest->asked->name;
+    rf_autojson json_t *definition =
+        rf_guest_is_local(guest) ? rf_definition_read(guest->node->libvirt, name, NULL) : NULL;
+    rf_autofree char *names = rf_definition_snapshots(definition, true);
+    if (names)
+        json_array_append_new(
+            json_object_get(found, "notes"),
+            json_sprintf("the present disks have snapshots (%s), which may be newer than a backup; 'richtfest guest "
+                         "rollback %s NAME' returns to one, but not after these disks are replaced",
+                         names, name));
 }
 
 json_t *rf_recover_plan(const struct rf_recovery *recovery, const struct rf_recover_request *request, rf_error **err)
@@ -178,7 +221,8 @@ json_t *rf_recover_plan(const struct rf_recovery *recovery, const struct rf_reco
     json_t *found = rf_data_search(recovery->env, recovery->guest, &search, err);
     if (!found)
         return NULL;
-    json_object_set_new(found, "plans", json_array());
+    json_object_update_new(found, json_pack("{s:[],s:[]}", "plans", "notes"));
+    note_snapshots(recovery->guest, found);
     const char *id = request->use ?: rf_json_string(found, "selected");
     plan(&(struct planning){recovery, recovery->guest, found, request->pool, id != NULL}, id, &refusal);
     rf_autofree char *text = rf_error_text(refusal);

@@ -17,10 +17,10 @@ struct rf_recover_request {
 
 /*
  * Searches, and plans the recovery. Changes nothing. Returns the search's result (postinstall/recovery/search.h) with
- *   "plans": [{"title", "choice", "steps": [text], "doubts": [text], "safe": whether --yes covers it}], "note"?,
+ *   "plans": [{"title", "choice", "steps": [text], "doubts": [text], "safe": whether --yes covers it}], "notes",
  * and "refusal" if the proposal cannot be carried out.
- * The first plan is the proposal. If that only restarts the guest on its present disks, a second one returns to the
- * newest other data. The caller owns the result. Fails only for a bad request.
+ * The first plan is the proposal. If that only restarts the guest on its present disks, further ones return to the
+ * newest other data and to the newest backup. The caller owns the result. Fails only for a bad request.
  */
 json_t *rf_recover_plan(const struct rf_recovery *recovery, const struct rf_recover_request *request, rf_error **err);
 

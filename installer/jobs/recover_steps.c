@@ -82,6 +82,9 @@ static int reopen(struct rf_recovery *recovery, rf_error **err)
     if (rf_on_node_open_partly(&recovery->node, err) < 0)
         return -1;
     recovery->guest = rf_node_guest_named(recovery->node.model, recovery->name);
+    if (!recovery->guest && rf_cluster_member(recovery->node.model->cluster, recovery->name))
+        return rf_fail(err, RF_BAD_MACHINE, "%s is a node; 'richtfest guest recover --from %s' recovers its guests",
+                       recovery->name, recovery->name);
     return recovery->guest
                ? 0
                : rf_fail(err, RF_BAD_MACHINE, "the profile has no guest '%s'; 'richtfest guest list' lists the guests",
@@ -134,7 +137,9 @@ static bool has_any_disk(const struct rf_node_guest *guest)
 static void note_kept(struct rf_step_env *env, const char *kept)
 {
     if (kept)
-        rf_step_note(env, "the previous disks are kept as %s; remove them when you no longer need them", kept);
+        rf_step_note(
+            env, "the previous disks are kept as %s; 'richtfest guest delete GUEST --kept before-TIME' deletes them",
+            kept);
 }
 
 static char *release_text(const struct rf_node_guest *guest, const json_t *choice)
@@ -411,7 +416,7 @@ static int check_target(const struct rf_recovery *recovery, const json_t *choice
         return 0;
     if (rf_failover_check(guest, NULL, &options, err) < 0)
         return -1;
-    return rf_domain_process(recovery->name) ? 0 : rf_failover_check_memory(guest, err);
+    return rf_domain_process(recovery->name) ? 0 : rf_failover_check_memory(guest, recovery->promised, err);
 }
 
 int rf_recovery_check(const struct rf_recovery *recovery, const json_t *choice, rf_error **err)

@@ -11,6 +11,7 @@ struct rf_recovery {
     struct rf_step_env *env;
     const struct rf_node_guest *guest; /* of `node`, which is read again before each step */
     json_t *answers;                   /* of rf_cluster_sync; NULL on a standalone node */
+    uint64_t promised;                 /* memory for the guests that are planned before this one */
     /* private */
     char *name;
     struct rf_on_node node;

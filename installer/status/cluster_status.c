@@ -252,6 +252,8 @@ static void append_node(char **text, const json_t *node)
               rf_json_true(node, "leader") ? "  leader" : "", rf_json_true(node, "drained") ? "  drained" : "");
     if (rf_json_string(node, "error"))
         rf_append(text, "  %s\n", text_of(node, "error"));
+    if (rf_json_is(node, "state", "unreachable"))
+        rf_append(text, "  if it is dead, run `richtfest guest recover --from %s`\n", text_of(node, "id"));
     if (rf_json_string(status, "unhealthy"))
         rf_append(text, "  unhealthy: %s; run `richtfest status` there\n", text_of(status, "unhealthy"));
 }

@@ -154,6 +154,26 @@ json_t *rf_kept_list(const char *root, const char *name, enum rf_kept_cause caus
     return rf_pool_files(root, pattern);
 }
 
+json_t *rf_kept_delete(const char *root, const char *name, const char *id, rf_error **err)
+{
+    rf_autofree char *stem = rf_format("%s.%s", name, id), *pattern = rf_format("%s.*", stem);
+    const bool valid = rf_starts_with(strchr(stem, '.'), INFIX) && !strpbrk(stem, "/*?[\\") && !strchr(id, '.');
+    rf_autojson json_t *paths = valid ? rf_pool_files(root, pattern) : NULL;
+    if (!json_array_size(paths)) {
+        rf_fail(err, RF_FAILED,
+                "this node keeps no disks '%s' of %s; 'richtfest guest recover %s --dry-run' lists them", id, name,
+                name);
+        return NULL;
+    }
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        struct rf_image_name image;
+        if ((rf_image_name_parse(path, &image) ? rf_image_remove : rf_remove_tree)(path, err) < 0)
+            return NULL;
+    }
+    return RF_STEAL(paths);
+}
+
 json_t *rf_kept_times(const char *root)
 {
     rf_autojson json_t *paths = rf_kept_list(root, NULL, RF_KEPT_ANY);

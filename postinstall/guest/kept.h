@@ -62,6 +62,10 @@ void rf_kept_bring_back(const struct rf_kept *set, const struct rf_guest_disks *
 /* Records the pools of a guest that is imported. Unrecorded images that are in the way become a kept set. */
 int rf_kept_make_way(const struct rf_node_guest *guest, rf_error **err);
 
+/* Deletes the set whose stem is "NAME.ID" from the available pools. Returns its paths, as an array that the caller
+ * owns; fails if there is none. */
+json_t *rf_kept_delete(const char *root, const char *name, const char *id, rf_error **err);
+
 /* The kept images in the available pools, of guest `name` or with NULL of all, as an array that the caller owns. */
 json_t *rf_kept_list(const char *root, const char *name, enum rf_kept_cause cause);
 

@@ -102,6 +102,11 @@ int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, 
 
 int rf_bitmaps_remove_all(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err)
 {
+    struct rf_domain_status status;
+    if (rf_domain_status(libvirt, name, &status, err) < 0)
+        return -1;
+    if (!status.defined && !status.active)
+        return rf_bitmaps_remove_stored(runner, disk, err);
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, err) : -1;
 }

@@ -19,6 +19,8 @@ RECORD(RF_REC_BORN, GUEST "born", 4 * KIB, 0, SHARED | SAVED | ENDS_LOGINS,
 RECORD(RF_REC_LINEAGE, GUEST "lineage.json", 4 * KIB, 0, SHARED | SAVED,
        "The disk's lineage, with its `epoch`, its `term` and up to 16 `earlier` terms. Beside an export, `exported` "
        "is the export's time.")
+RECORD(RF_REC_PASSED_OVER, GUEST "passed-over.json", MIB, 0, SHARED | OUTLASTS_RESTORE,
+       "The backups that an administrator has passed over for an older one, which `guest recover` no longer proposes")
 RECORD(RF_REC_DISK_COUNT, GUEST "disk-count", 4 * KIB, 0, SHARED | SAVED,
        "The number of disks that the guest was last defined with, so that a lost one is not created again empty")
 RECORD(RF_REC_ZONE, GUEST "zone", 4 * KIB, 0, SHARED | SAVED, "A domain controller's DNS zone, which is permanent")

@@ -5,6 +5,7 @@
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/bitmap.h"
+#include "postinstall/model/image_identity.h"
 #include "postinstall/model/location.h"
 #include "postinstall/storage/image.h"
 #include "postinstall/storage/kind.h"
@@ -83,7 +84,11 @@ int rf_disk_adopt_used(rf_runner *runner, const struct rf_node_guest *guest, siz
 {
     if (rf_exists(source) && rf_bitmaps_remove_stored(runner, source, err) < 0)
         return -1;
-    return rf_disk_adopt(guest, index, source, err);
+    if (rf_disk_adopt(guest, index, source, err) < 0)
+        return -1;
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_image_identity_forget(disks.items[index].image); /* or it would count as replaced behind the node's back */
+    return 0;
 }
 
 int rf_guest_require_pool(const struct rf_node_guest *guest, const char *pool, rf_error **err)

@@ -242,12 +242,13 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
     return failover->options->discard_newer ? 0 : check_other_data(failover, runner, entry.lost && !resumed, err);
 }
 
-int rf_failover_check_memory(const struct rf_node_guest *guest, rf_error **err)
+int rf_failover_check_memory(const struct rf_node_guest *guest, uint64_t promised, rf_error **err)
 {
     const uint64_t needed = guest->memory + RF_GUEST_OVERHEAD;
     uint64_t left;
     if (rf_domain_memory_left(guest->node, &left, err) < 0)
         return -1;
+    left -= MIN(left, promised);
     if (left >= needed)
         return 0;
     rf_autofree char *needs = rf_size_text_binary_versus(needed, left), *has = rf_size_text_binary_versus(left, needed);
@@ -461,7 +462,7 @@ static json_t *fail_over_shared(struct failover *failover, struct rf_step_env *e
         rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", failover->name);
         return NULL;
     }
-    if ((!status.active && rf_failover_check_memory(failover->guest, err) < 0) ||
+    if ((!status.active && rf_failover_check_memory(failover->guest, 0, err) < 0) ||
         rf_stages_run(shared_stages, failover, failover->name, env, failover->options->kill_at, err) < 0)
         return NULL;
     return json_pack("{s:s}", "pool", failover->pool);
@@ -513,7 +514,7 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
     rf_autojson json_t *point = rf_copy_point(model, name, err);
     RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, &known, point, .move = &move};
     if (!point || rf_failover_check(guest, point, &known, err) < 0 || check_copy(&failover, env->runner, err) < 0 ||
-        rf_failover_check_memory(guest, err) < 0 || read_domain(&failover, err) < 0 ||
+        rf_failover_check_memory(guest, 0, err) < 0 || read_domain(&failover, err) < 0 ||
         rf_stages_run(stages, &failover, name, env, options->kill_at, err) < 0)
         return NULL;
     return RF_STEAL(point);
@@ -528,7 +529,7 @@ int rf_failover_place(const struct rf_node_guest *guest, struct rf_step_env *env
         return -1;
     struct rf_failover_options known = *options;
     known.move_target = ask_move_target(guest, &move, options->answers);
-    if (rf_failover_check(guest, NULL, &known, err) < 0 || rf_failover_check_memory(guest, err) < 0)
+    if (rf_failover_check(guest, NULL, &known, err) < 0 || rf_failover_check_memory(guest, 0, err) < 0)
         return -1;
     return place(&(struct failover){guest, guest->node, name, &known, .move = &move}, env, err);
 }

@@ -36,8 +36,8 @@ int rf_failover_place(const struct rf_node_guest *guest, struct rf_step_env *env
 /* The guest's host, or its former one after an interrupted failover, if that is another member and not in `answers`. */
 const struct rf_cluster_member *rf_failover_silent_host(const struct rf_node_guest *guest, const json_t *answers);
 
-/* Refuses (RF_BAD_MACHINE) unless this node has the memory to start the guest. */
-int rf_failover_check_memory(const struct rf_node_guest *guest, rf_error **err);
+/* Refuses (RF_BAD_MACHINE) unless this node has the memory to start the guest, beside `promised` bytes. */
+int rf_failover_check_memory(const struct rf_node_guest *guest, uint64_t promised, rf_error **err);
 
 /* "2026-11-21 14:02 UTC (7 min 05 s old)". The caller frees it. */
 char *rf_point_age_text(const json_t *point);

@@ -427,7 +427,7 @@ static int delete_undefined(const rf_node_model *model, const char *name, rf_err
     rf_autodomain virDomainPtr domain = NULL;
     if (rf_domain_find(connection, name, &domain, err) < 0)
         return -1;
-    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     rf_autofree char *disk = guest ? rf_strdup(disks.items[0].path) : NULL;
     const bool known =
         rf_cluster_guest(model->cluster, name) || (guest && (has_files(guest) || rf_guest_settled(guest)));

@@ -354,6 +354,14 @@ static void conclude_failure(const struct rf_node_guest *guest, const char *at, 
     }
 }
 
+/* A backup that only completes surviving disks is no choice against the newer ones. */
+static int note_choice(const struct rf_backup *backup, const struct rf_node_guest *guest,
+                       const struct rf_restore_request *request, const json_t *record, rf_error **err)
+{
+    const json_t *chosen = rf_snapshot_find(backup->snapshots, rf_json_string(record, "snapshot"));
+    return request->at && !request->adopt ? rf_missed_pass_over(backup, guest, chosen, err) : 0;
+}
+
 int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest,
                      const struct rf_restore_request *request, json_t *details, rf_error **err)
 {
@@ -372,7 +380,7 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
         return -1;
     rf_ha_share_state(guest->node, guest->asked->name);
     if (download_and_swap(backup, guest, request, record, details, err) == 0)
-        return 0;
+        return note_choice(backup, guest, request, record, err);
     conclude_failure(guest, request->at, former, err);
     return -1;
 }

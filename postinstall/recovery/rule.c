@@ -251,8 +251,9 @@ const json_t *rf_data_newer(const json_t *found, const struct rf_node_guest *gue
     for (size_t i = 0; i < json_array_size(candidates); i++) {
         const json_t *other = json_array_get(candidates, i);
         const bool given_up = rank(found, guest, other) == RF_DATA_GIVEN_UP || rf_json_true(other, "replaced");
-        const bool kept =
-            rf_candidate_kind(other) == RF_DATA_PRESENT && !rf_guest_restoring(guest); /* as the plan says */
+        /* The plan says that the present disks are kept. Only a repair may have been meant to save them. */
+        const bool kept = rf_candidate_kind(other) == RF_DATA_PRESENT && !rf_guest_restoring(guest) &&
+                          rf_candidate_state(other) != RF_DATA_DOUBTFUL;
         if (!given_up && !kept && !rf_json_contains(seen, rf_json_field(other, "id")) &&
             rf_version_newer(rf_version_of(other), rf_version_of(candidate)))
             return other;

@@ -148,14 +148,16 @@ static void add_backups(json_t *found, const struct rf_series *series, const jso
     }
 }
 
-/* The repository may have been repaired since, so the administrator can still choose one. */
-static void mark_unreadable(json_t *found, const struct rf_node_guest *guest)
+/* By what earlier restores have found. The administrator can still choose such a backup. */
+static void mark_backups(json_t *found, const struct rf_node_guest *guest)
 {
     const json_t *candidates = json_object_get(found, "candidates");
     for (size_t i = 0; i < json_array_size(candidates); i++) {
         json_t *backup = json_array_get(candidates, i);
         if (rf_candidate_is_backup(backup) && rf_missed_unreadable(guest, rf_json_field(backup, "snapshot")))
             rf_candidate_mark(backup, RF_DATA_DOUBTFUL, "a restore could not read it");
+        if (rf_candidate_is_backup(backup) && rf_missed_passed_over(guest, rf_json_field(backup, "snapshot")))
+            rf_candidate_mark(backup, RF_DATA_GIVEN_UP, "an older backup was restored instead");
     }
 }
 
@@ -202,7 +204,7 @@ static int search_backups(json_t *found, struct rf_step_env *env, const struct r
         add_failure(found, "offsite", profile->backup.copy.repository, second_failure);
     add_backups(found, &series, backup.snapshots, backup.snapshots);
     add_backups(found, &series, copied, backup.snapshots);
-    mark_unreadable(found, guest);
+    mark_backups(found, guest);
     add_missed(found, &backup, guest, &series);
     if (at && first_failure && !copied)
         return rf_fail_as(err, RF_FAILED, first_failure);

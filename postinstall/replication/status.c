@@ -136,10 +136,10 @@ static void add_kept_disks(const rf_node_model *model, const char *name, json_t 
                     "backups, but those named unverified may be incomplete; recover what you need, then delete %s",
                     name, moved);
     if (disks)
-        add_problem(
-            problems, WARNS, name, "/stale",
-            "the failover of %s left writes behind that its copy lacked; recover what you need%s, then delete %s", name,
-            condition, disks);
+        add_problem(problems, WARNS, name, "/stale",
+                    "the failover of %s left writes behind that its copy or backup lacked; 'richtfest guest recover "
+                    "%s' on its node can return to them; recover what you need%s, then delete %s",
+                    name, name, condition, disks);
     if (copies)
         add_problem(problems, WARNS, name, "/kept",
                     "the disks of %s were replaced or repaired, and may lack writes that its copy had; recover what "

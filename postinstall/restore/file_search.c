@@ -2,6 +2,7 @@
 #include "postinstall/restore/file_search.h"
 
 #include "postinstall/model/newest.h"
+#include "postinstall/probe/probe.h"
 
 static bool is_known(const json_t *matches, const json_t *match)
 {
@@ -36,38 +37,42 @@ static void collect(struct rf_step_env *env, const json_t *snapshot, const json_
         rf_step_note(env, "warning: backup %.8s has a file system that cannot be read, such as an encrypted one", id);
 }
 
-static int conclude(const char *guest, const struct rf_files_request *request, const json_t *matches,
-                    const rf_error *failure, rf_error **err)
+static int conclude(const char *guest, const struct rf_files_request *request, const json_t *matches, const char *at,
+                    rf_error **err)
 {
-    if (failure && !(request->output && json_array_size(matches)))
-        return rf_fail_from(err, RF_FAILED, failure, "the search is incomplete");
-    if (!json_array_size(matches))
-        return rf_fail(err, RF_FAILED, "no backup of %s has a file named '%s'", guest, request->name);
+    const json_t *first = json_array_get(matches, 0);
+    rf_autofree char *path = rf_probe_last_line(rf_json_field(first, "path"));
+    if (!first)
+        return rf_fail(err, RF_FAILED,
+                       at ? "that backup of %s has no file named '%s'; without --at, all are searched"
+                          : "no backup of %s has a file named '%s'",
+                       guest, request->name);
     if (request->output && json_array_size(matches) > 1)
         return rf_fail(
             err, RF_FAILED,
-            "several files match; copy one with 'richtfest backup files %s PATH --at %s --disk NUMBER --output FILE'",
-            guest, rf_json_field(json_array_get(matches, 0), "backup"));
+            "several files match; to copy the first, give its path \"%s\" and '--at %s --disk %lld' instead of --find",
+            path, rf_json_field(first, "backup"), rf_json_integer(first, "disk", 1));
     return 0;
 }
 
 json_t *rf_backup_find(struct rf_backup *backup, const char *guest, const char *at,
                        const struct rf_files_request *request, rf_file_found *found, rf_error **err)
 {
-    const json_t *chosen = rf_backup_choose(backup, guest, at, err);
+    const json_t *chosen = at ? rf_backup_choose(backup, guest, at, err) : NULL;
     rf_autojson json_t *matches = json_array();
-    rf_autoerror rf_error *failure = NULL;
-    if (!chosen)
+    if (at && !chosen)
         return NULL;
     for (size_t i = json_array_size(backup->snapshots); i-- > 0 && !(request->output && json_array_size(matches));) {
         const json_t *snapshot = json_array_get(backup->snapshots, i);
+        const char *id = rf_json_string(snapshot, "id");
         if (at ? snapshot != chosen : !rf_json_is(snapshot, "guest", guest))
             continue;
-        rf_autojson json_t *answer =
-            rf_backup_files(backup, rf_json_string(snapshot, "id"), request, failure ? NULL : &failure);
-        if (!answer)
-            rf_step_note(backup->env, "warning: backup %.8s could not be searched", rf_json_string(snapshot, "id"));
+        rf_autojson json_t *answer = rf_backup_files(backup, id, request, err);
+        if (!answer) {
+            rf_wrap(err, "cannot search backup %.8s (--at selects another)", id);
+            return NULL;
+        }
         collect(backup->env, snapshot, answer, matches, found);
     }
-    return conclude(guest, request, matches, failure, err) < 0 ? NULL : RF_STEAL(matches);
+    return conclude(guest, request, matches, at, err) < 0 ? NULL : RF_STEAL(matches);
 }

@@ -163,3 +163,24 @@ bool rf_missed_unreadable(const struct rf_node_guest *guest, const char *id)
         rf_record_load(rf_record(guest->node->root, RF_REC_UNREADABLE_BACKUPS, guest->asked->name));
     return rf_json_true(ids, id);
 }
+
+int rf_missed_pass_over(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
+                        rf_error **err)
+{
+    const struct rf_record record = rf_guest_record(guest, RF_REC_PASSED_OVER);
+    rf_autojson json_t *before = rf_record_load(record), *ids = json_object();
+    for (size_t i = 0; i < json_array_size(backup->snapshots); i++) {
+        const json_t *other = json_array_get(backup->snapshots, i);
+        const char *id = rf_json_string(other, "id");
+        const bool newer = rf_version_of(other).time > rf_version_of(chosen).time;
+        if (rf_json_is(other, "guest", guest->asked->name) && other != chosen && (newer || rf_json_true(before, id)))
+            json_object_set_new(ids, id, json_true());
+    }
+    return json_object_size(ids) ? rf_record_save(record, ids, err) : rf_record_remove(record, err);
+}
+
+bool rf_missed_passed_over(const struct rf_node_guest *guest, const char *id)
+{
+    rf_autojson json_t *ids = rf_record_load(rf_guest_record(guest, RF_REC_PASSED_OVER));
+    return rf_json_true(ids, id);
+}

@@ -24,3 +24,8 @@ int rf_missed_refuse_later(const struct rf_backup *backup, const struct rf_node_
 /* Remembers whether a restore could read the backup with this id, and tells. */
 void rf_missed_note_readable(const struct rf_node_guest *guest, const char *id, bool readable);
 bool rf_missed_unreadable(const struct rf_node_guest *guest, const char *id);
+
+/* Remembers that the administrator has chosen this backup instead of the guest's newer ones, and tells. */
+int rf_missed_pass_over(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
+                        rf_error **err);
+bool rf_missed_passed_over(const struct rf_node_guest *guest, const char *id);

@@ -169,7 +169,7 @@ def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model)
     (lost,) = (model.site.folder / "restic/customer/snapshots").glob(f"{list(model.backups)[-1]}*")
     lost.unlink()
     with model.site.cut_off(former):
-        assert "only from the off-site copy" in refused(model.standby, "richtfest guest failover box")
+        assert "off-site backup" in refused(model.standby, "richtfest guest failover box")
         richtfest(model.standby, "guest failover box --source-is-off")
     model.sync()
     model.sync()
@@ -195,9 +195,10 @@ def test_a_deleted_guest_that_apply_has_placed_again_returns_as_the_restore_advi
     backup_and_newer_copy(model)
     richtfest(model.host, "guest delete box --with-its-disk")
     richtfest(model.host, "apply --node")
-    assert "it has no disks here" in refused(model.host, "richtfest backup restore box")
-    richtfest(model.host, "guest delete box --with-its-disk")
-    fail_over(model, model.standby)
+    assert "'richtfest guest recover box'" in refused(model.host, "richtfest backup restore box")
+    richtfest(model.host, "guest recover box --yes")
+    model.sync()
+    assert model.host is model.standby
 
 
 def test_a_reboot_does_not_end_an_export(model):
@@ -341,7 +342,7 @@ def test_the_disks_of_a_former_host_do_not_pass_the_backup_of_its_successor(mode
             shutil.copyfile(path, host.path("/srv/kept") / path.name)
     kept = sorted((f"/srv/kept/{path.name}" for path in host.path("/srv/kept").glob("*.qcow2")), key=len)
     host.run("rm", *DISKS)
-    assert "restore it instead" in refused(host, f"richtfest guest import box {' '.join(kept)}")
+    assert "is newer than the import" in refused(host, f"richtfest guest import box {' '.join(kept)}")
     richtfest(host, "backup restore box --discard-newer")
     model.disks = model.copy
 

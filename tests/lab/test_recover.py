@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations.cases import damage_tables, refused
 from richtfest_lab.operations.recovery import plans
@@ -42,6 +43,10 @@ def test_a_corrupted_guest_returns_to_its_backup_and_nothing_changes_without_a_y
     assert n1.path("/run/libvirt/qemu/app.pid").read_text() == process
     recover(n1, "app", "2")
     assert runs(n1, "app") == [1, 1] and kept_versions(n1, "app") == [66, 66]
+    (ruined,) = [one["id"] for one in plans(n1, "app")[0]["candidates"] if one["kind"] == "kept"]
+    assert "keeps no disks" in refused(n1, "richtfest guest delete app --kept before-*")
+    richtfest(n1, f"guest delete app --kept {ruined}")
+    assert not kept_versions(n1, "app") and not list(n1.path(POOL).glob("app.before-*"))
 
 
 def test_a_hung_guest_is_powered_off_and_keeps_its_data(pair):
@@ -58,7 +63,16 @@ def test_a_lost_boot_disk_is_restored_beside_the_newer_data_disk(pair):
     n1.path(paths(n1, "app")[0]).unlink()
     recover(n1, "app")
     assert runs(n1, "app") == [1, 2]
+
+
+def test_a_ruined_backup_is_passed_over_for_good(pair):
+    n1, _ = pair
     save(n1, "app", 3, "backup run")
+    good = json.loads(richtfest(n1, "backup list app --json"))[-1]["id"]
+    save(n1, "app", 66, "backup run")
+    richtfest(n1, "guest snapshot app cautious")
+    assert "snapshots (cautious)" in recover(n1, f"app --at {good}")
+    assert runs(n1, "app") == [3, 3]  # and again once its node is dead
 
 
 def test_a_damaged_guest_continues_from_its_copy(pair):
@@ -66,6 +80,7 @@ def test_a_damaged_guest_continues_from_its_copy(pair):
     save(n1, "box", 1, "backup run")
     save(n1, "box", 2, "guest replicate")
     write(n1, "box", 3)
+    assert [plan["choice"]["candidate"]["kind"] for plan in plans(n1)[0]["plans"]] == ["present", "copy", "backup"]
     n1.virsh("destroy", "box")
     damage_tables(n1.path(paths(n1, "box")[0]))
     assert "guest recover box" in refused(n2, "richtfest guest failover box")

@@ -22,6 +22,7 @@ from richtfest_lab.operations.recovery_site import (
     save,
     write,
 )
+from test_move import run_program
 
 pytestmark = pytest.mark.long
 
@@ -62,7 +63,7 @@ def test_a_rebuilt_node_holds_the_guests_whose_disks_have_survived(lab, program)
         assert "pool/bulk/orphans" not in problems(node)
         assert "may be a guest's newest data" in refused(node, "richtfest pool prune bulk --yes")
         killed = richtfest(node, "guest recover moved --yes", check=False, RICHTFEST_KILL_AT="recover/start:before")
-        assert "runs on" not in killed
+        assert "Use the surviving disks" in killed and "Restore moved" in killed and "runs on" not in killed, killed
         for name in guests:
             recover(node, name, "y")
         assert [runs(node, name) for name in guests] == [[1, 2], [1, 2], [2, 2]]
@@ -141,8 +142,11 @@ def test_a_member_of_release_0_3_works_with_this_one(lab, program):
     if not release.exists():
         pytest.skip("tests/compat/build_release.sh f22f91fa all builds the release")
     guests = {"box": guest(REPLICATED), "app": guest(data=", pool: bulk")}
-    with opened(lab.folder, program, guests, first_program=str(release)) as site:
+    with opened(lab.folder, str(release), guests) as site:
         old, new = site.nodes[1], site.nodes[2]
+        run_program(new, program)
+        richtfest(new, "apply --node")
+        sync()
         save(old, "app", 1, "backup run")
         save(old, "box", 2, "guest replicate")
         sync()

@@ -7,6 +7,7 @@
 #include "postinstall/admission/require.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/data_disk.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/ha/release.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
@@ -29,6 +30,7 @@ static int open_for_export(struct rf_on_node *node, const char *guest, rf_error 
 }
 
 struct options {
+    const char *kept;
     bool with_tpm, meant;
     const char *disk;
     size_t index; /* of that disk */
@@ -173,6 +175,21 @@ static int delete_guest(struct rf_call *call, rf_error **err)
     return 0;
 }
 
+/* The claim keeps a recovery from adopting them meanwhile. */
+static int delete_kept(struct rf_call *call, const char *given, rf_error **err)
+{
+    const char *name = call->words[0], *node = strchrnul(given, '@');
+    rf_autofree char *id = rf_format("%.*s", (int)(node - given), given);
+    if (rf_on_node_claim(&call->node, name, RF_OP_DELETE, err) < 0)
+        return -1;
+    if (*node && !rf_same(node + 1, call->node.profile->node.id))
+        return rf_fail(err, RF_FAILED, "those disks are on node %s; run the command there", node + 1);
+    rf_autojson json_t *paths = rf_kept_delete("", name, id, err);
+    for (size_t i = 0; i < json_array_size(paths); i++)
+        printf("deleted %s\n", json_string_value(json_array_get(paths, i)));
+    return paths ? 0 : -1;
+}
+
 static int delete_trial(struct rf_call *call, rf_error **err)
 {
     if (rf_on_node_open_alone(&call->node, "richtfest guest delete", err) < 0 ||
@@ -185,6 +202,9 @@ static int delete_trial(struct rf_call *call, rf_error **err)
 static int delete (struct rf_call *call, rf_error **err)
 {
     const struct options *options = call->options;
+    if (options->kept)
+        return options->meant ? rf_usage(call, "--kept excludes --with-its-disk")
+                              : delete_kept(call, options->kept, err);
     if (!options->meant)
         return rf_usage(call, "this permanently deletes the disk of %s and all its data; confirm with --with-its-disk",
                         call->words[0]);
@@ -193,10 +213,11 @@ static int delete (struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_guest_delete = {
-    RF_COMMAND("guest delete", "GUEST --with-its-disk", delete),
+    RF_COMMAND("guest delete", "GUEST (--with-its-disk | --kept ID)", delete),
     .summary = "permanently delete a guest with its disks, snapshots and passwords",
     .help = "The guest must be shut down. Removing a guest from the profile does not delete it.\n",
-    RF_OPTIONS(RF_FLAG(meant, "with-its-disk", "confirm permanent deletion of the guest's disk")),
+    RF_OPTIONS(RF_FLAG(meant, "with-its-disk", "confirm permanent deletion of the guest's disk"),
+               RF_TEXT(kept, "kept", "ID", "delete only these kept disks, as 'guest recover --dry-run' lists them")),
     RF_ONE_GUEST,
     .effects = RF_CHANGES_GUEST | RF_DESTROYS_DATA,
     .outlives_session = true,

@@ -6,6 +6,7 @@
 #include "installer/run/audit.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/rpc.h"
+#include "postinstall/model/capacity.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/recovery/rule.h"
 
@@ -103,7 +104,7 @@ static void print_search(const json_t *found)
             print_candidate(candidate, (int)width);
     }
     if (hidden)
-        printf("  and %zu older backup%s; --at TIME selects one\n", hidden, hidden == 1 ? "" : "s");
+        printf("  and %zu older backup%s\n", hidden, hidden == 1 ? "" : "s");
     for (size_t i = 0; i < json_array_size(silent); i++) {
         const json_t *entry = json_array_get(silent, i);
         if (!rf_json_is(entry, "kind", "backup")) /* that is among a plan's doubts */
@@ -126,9 +127,10 @@ static void print_plans(const json_t *found)
         for (size_t i = 0; i < json_array_size(doubts); i++)
             print_line("  Warning: %s", json_string_value(json_array_get(doubts, i)));
     }
-    if (rf_json_string(found, "note"))
-        print_line("Note: %s", rf_json_field(found, "note"));
+    const json_t *notes = json_object_get(found, "notes");
     puts("");
+    for (size_t i = 0; i < json_array_size(notes); i++)
+        print_line("Note: %s", json_string_value(json_array_get(notes, i)));
 }
 
 static void print_all(const struct guests *guests)
@@ -142,6 +144,8 @@ static void print_all(const struct guests *guests)
             print_line("%s is left out: %s", rf_json_field(found, "guest"), rf_json_field(found, "refusal"));
         print_plans(found);
     }
+    if (guests->count == 1 && json_array_size(json_object_get(json_array_get(all, 0), "candidates")) > 1)
+        puts("For other data, run the command with --use ID or --at TIME.");
     if (guests->takeover)
         printf("This node takes the cluster's leadership over from %s.\n", guests->off);
     fflush(stdout);
@@ -173,7 +177,9 @@ static json_t *names_of(struct rf_call *call, const json_t *answers, rf_error **
     if (rf_on_node_open_partly(&node, err) < 0)
         return NULL;
     if (from && !rf_cluster_member(node.model->cluster, from))
-        rf_fail(err, RF_BAD_MACHINE, "'%s' is not a member of this node's cluster", from);
+        rf_fail(err, RF_BAD_MACHINE,
+                "'%s' is not a member of this node's cluster; 'richtfest status --cluster' lists the members' ids",
+                from);
     else if (from && (rf_same(from, node.profile->node.id) || rf_rpc_result(answers, from)))
         rf_fail(err, RF_BAD_MACHINE,
                 "%s is running; 'richtfest guest move' moves its guests, and 'richtfest guest recover GUEST' on a "
@@ -185,6 +191,12 @@ static json_t *names_of(struct rf_call *call, const json_t *answers, rf_error **
     return NULL;
 }
 
+/* The node on which the guest is to run. */
+static const char *target_of(const struct rf_recovery *recovery, const json_t *choice)
+{
+    return rf_json_string(json_object_get(choice, "candidate"), "node") ?: recovery->guest->node->profile->node.id;
+}
+
 /* With several guests, the failure of one leaves only that one out. */
 static int plan_all(struct rf_call *call, struct guests *guests, bool claim, rf_error **err)
 {
@@ -194,16 +206,18 @@ static int plan_all(struct rf_call *call, struct guests *guests, bool claim, rf_
     if (!names)
         return -1;
     guests->items = rf_alloc((json_array_size(names) + 1) * sizeof(*guests->items));
-    while (guests->count < json_array_size(names)) {
+    for (uint64_t promised = 0; guests->count < json_array_size(names);) {
         const char *name = json_string_value(json_array_get(names, guests->count));
         struct rf_recovery *recovery = &guests->items[guests->count++];
         rf_autoerror rf_error *why = NULL;
-        *recovery = (struct rf_recovery){rf_call_env(call), .answers = guests->answers};
+        *recovery = (struct rf_recovery){rf_call_env(call), .answers = guests->answers, .promised = promised};
         const bool open =
             rf_recovery_open(recovery, name, claim, &why) == 0 && require_reach(recovery, options->from, &why) == 0;
         json_t *found = open ? rf_recover_plan(recovery, &options->request, &why) : NULL;
         if (!found && call->count)
             return rf_fail_as(err, rf_error_code(why) == RF_USAGE ? RF_USAGE : RF_BAD_MACHINE, why);
+        if (choice_of(found, 0) && rf_same(target_of(recovery, choice_of(found, 0)), call->node.profile->node.id))
+            promised += recovery->guest->memory + RF_GUEST_OVERHEAD;
         rf_autofree char *text = rf_error_text(why);
         json_array_append_new(guests->found,
                               found ?: json_pack("{s:s,s:s,s:[]}", "guest", name, "refusal", text, "plans"));
@@ -241,30 +255,34 @@ static int check_unattended(const struct options *options, const struct guests *
 /* Returns the index of the chosen plan. The claims stop the guests' backups, so it does not wait for ever. */
 static int ask(const struct guests *guests, rf_error **err)
 {
-    const bool two = guests->count == 1 && plan_of(json_array_get(guests->found, 0), 1);
+    const json_t *only = guests->count == 1 ? json_array_get(guests->found, 0) : NULL;
+    const size_t plans = json_array_size(json_object_get(only, "plans"));
     char line[32] = "";
     if (guests->off)
         printf("%s does not answer. It must be powered off, or its guests would run twice. Go on only if it is.\n",
                guests->off);
-    fputs(two ? "No disk is deleted. Run plan 1 or 2? Anything else cancels: "
-              : "No disk is deleted. Run this plan? [y/N] ",
-          stdout);
+    if (plans > 1)
+        printf("No disk is deleted. Run plan %s? Anything else cancels: ", plans > 2 ? "1, 2 or 3" : "1 or 2");
+    else
+        fputs("No disk is deleted. Run this plan? [y/N] ", stdout);
     fflush(stdout);
     const bool answered =
         poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, ANSWER_MINUTES * 60 * 1000) > 0;
     if (!answered || !fgets(line, sizeof(line), stdin) || !isatty(STDIN_FILENO))
         puts("");
     line[strcspn(line, " \r\n")] = '\0';
-    if (!strcasecmp(line, "y") || !strcasecmp(line, "yes") || (two && rf_same(line, "1")))
+    if (!strcasecmp(line, "y") || !strcasecmp(line, "yes"))
         return 0;
-    return two && rf_same(line, "2") ? 1 : rf_fail(err, RF_BAD_MACHINE, "cancelled; nothing was changed");
+    return line[0] >= '1' && !line[1] && (size_t)(line[0] - '1') < plans
+               ? line[0] - '1'
+               : rf_fail(err, RF_BAD_MACHINE, "cancelled; nothing was changed");
 }
 
 static char *describe_result(const struct rf_recovery *recovery, const json_t *choice)
 {
     const json_t *candidate = json_object_get(choice, "candidate");
     const char *name = rf_json_field(choice, "guest");
-    const char *node = rf_json_string(candidate, "node") ?: recovery->guest->node->profile->node.id;
+    const char *node = target_of(recovery, choice);
     rf_autofree char *data = rf_candidate_kind(candidate) == RF_DATA_PRESENT ? rf_strdup("its present disks")
                                                                              : rf_candidate_text(candidate, name);
     return rf_format("%s runs on %s from %s", name, node, data);

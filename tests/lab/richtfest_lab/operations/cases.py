@@ -65,9 +65,9 @@ def node_locked(node):
         yield
 
 
-def held(model, operation, line, sign):
+def held(model, operation, line, sign, name="box"):
     """Starts the command and stops it once the file `sign` exists. Returns it with its pid."""
-    job = Background(model.host, Command(operation, line))
+    job = Background(model.host, Command(operation, line), name)
     wait_for(sign.exists, str(sign), pause=0.002)
     return job, job.signal("STOP", 0)
 
@@ -106,7 +106,7 @@ def damage_repairably(image):
 
 def kill_restore(model, line="richtfest backup restore box", operation="restore", name="box"):
     with node_locked(model.host):
-        job, pid = held(model, operation, line, model.host.path(f"{POOL}/backup/{name}.partial"))
+        job, pid = held(model, operation, line, model.host.path(f"{POOL}/backup/{name}.partial"), name)
     model.host.run("kill", "-KILL", pid)
     job.finish()
 

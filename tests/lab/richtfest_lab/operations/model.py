@@ -32,8 +32,8 @@ def verdicts():
 class Background:
     """A command on a node. The shell keeps nsenter from stopping with it."""
 
-    def __init__(self, node, command):
-        self.node, self.command = node, command
+    def __init__(self, node, command, guest="box"):
+        self.node, self.command, self.guest = node, command, guest
         self.log = node.path(f"/run/model-{time.monotonic_ns()}.log")
         self.process = node.spawn("sh", "-c", f"{command.line} >/run/{self.log.name} 2>&1; exit $?")
 
@@ -46,7 +46,7 @@ class Background:
     def holder(self):
         """The process that holds the command's claim, if any."""
         with contextlib.suppress(FileNotFoundError):
-            text = self.node.path(f"/run/richtfest/guest/box.{self.command.operation}.lock").read_text()
+            text = self.node.path(f"/run/richtfest/guest/{self.guest}.{self.command.operation}.lock").read_text()
             found = re.search(r"process (\d+)", text)
             return found and self.node.path(f"/proc/{found[1]}").exists() and found[1]
 

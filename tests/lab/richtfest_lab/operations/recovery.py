@@ -37,14 +37,14 @@ class Emergencies(Data):
     def newest_elsewhere(self, found):
         """The content of the proposal, which must be the newer of the copy and the last backup."""
         chosen = found["plans"][0]["choice"]["candidate"]
-        times = {one["kind"]: one["time"] for one in reversed(found["candidates"]) if one["state"] == "usable"}
-        if self.copy and times.get("copy") != times["backup"]:  # they are dated in whole seconds
-            expected = self.copy if self.copy_is_newest else list(self.backups.values())[-1]
-        else:
-            expected = None
+        usable = [one for one in found["candidates"] if one["state"] == "usable"]
+        last = list(self.backups)[-1]
         content = self.copies[self.site.named(chosen["node"])] if chosen["kind"] == "copy" else \
-            list(self.backups.values())[-1]
-        assert expected in (None, content), f"{chosen} is not the newest of {found['candidates']}"
+            self.backups[chosen["id"]]
+        assert chosen["time"] == max(one["time"] for one in usable)
+        # Both are dated in whole seconds, and a restore may have passed the last backup over.
+        if self.copy and len({one["time"] for one in usable if one["kind"] == "copy" or one["id"] == last}) > 1:
+            assert content == (self.copy if self.copy_is_newest else self.backups[last]), found
         return content
 
     def return_to_copy(self, random):
@@ -101,7 +101,7 @@ class Emergencies(Data):
         self.forget_kept()
         with self.site.cut_off(former):
             content = self.newest_elsewhere(plans(survivor, f"--from {former.name}")[0])
-            self.run_recovery(survivor, f"--from {former.name}", random, ["take-over", "restore", "failover", "member"])
+            self.run_recovery(survivor, f"--from {former.name} --discard-newer", random, ["take-over", "restore", "failover", "member"])
         self.sync()
         self.sync()
         self.take_kept(former, "failover-", self.disks)

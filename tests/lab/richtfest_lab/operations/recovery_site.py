@@ -73,9 +73,9 @@ def save(node, name, number, command):
 
 
 class RecoverySite(PooledSite):
-    def __init__(self, with_pool=(1, 2), alone=False, first_program=None):
+    def __init__(self, with_pool=(1, 2), alone=False):
         super().__init__()
-        self.with_pool, self.alone, self.first_program = with_pool, alone, first_program
+        self.with_pool, self.alone = with_pool, alone
 
     def profile(self, number, restore=""):
         text = super().profile(number, restore)
@@ -83,7 +83,7 @@ class RecoverySite(PooledSite):
         return text.replace("level: raid1}", f"level: raid1, {POOLS}}}", 1) if number in self.with_pool else text
 
     def add(self, number, program, profile):
-        node = super().add(number, (number == 1 and self.first_program) or program, profile)
+        node = super().add(number, program, profile)
         cache_cpu_properties(node)
         if number in self.with_pool:
             self.bulk = add_xfs(node, BULK_MOUNT)
