@@ -4,13 +4,11 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "installer/run/node_lock.h"
 #include "installer/run/session.h"
 #include "postinstall/admission/require.h"
 #include "postinstall/backup/job.h"
 #include "postinstall/backup/offsite.h"
 #include "postinstall/cluster/bundle.h"
-#include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/cluster/state.h"
@@ -34,10 +32,7 @@
 #include "postinstall/recovery/candidate.h"
 #include "postinstall/replication/stages.h"
 
-#include <unistd.h>
-
-#define WHAT "richtfest guest recover"
-enum { HELD_SECONDS = 120, CHECK_SECONDS = 300, REMOTE_SECONDS = 24 * 3600 };
+enum { CHECK_SECONDS = 300, REMOTE_SECONDS = 24 * 3600 };
 
 /* How the chosen data becomes the guest's disks. */
 enum way { BY_START, BY_FAILOVER, BY_RESTORE, BY_ADOPTION, BY_MEMBER };
@@ -73,27 +68,6 @@ static enum way way_of(const struct rf_node_guest *guest, const json_t *choice)
 static struct rf_failover_options failover_options(const struct rf_recovery *recovery)
 {
     return (struct rf_failover_options){.source_is_off = true, .discard_newer = true, .answers = recovery->answers};
-}
-
-static int reopen(struct rf_recovery *recovery, rf_error **err)
-{
-    rf_on_node_close(&recovery->node);
-    recovery->guest = NULL;
-    if (rf_on_node_open_partly(&recovery->node, err) < 0)
-        return -1;
-    recovery->guest = rf_node_guest_named(recovery->node.model, recovery->name);
-    if (!recovery->guest && rf_cluster_member(recovery->node.model->cluster, recovery->name))
-        return rf_fail(err, RF_BAD_MACHINE, "%s is a node; 'richtfest guest recover --from %s' recovers its guests",
-                       recovery->name, recovery->name);
-    return recovery->guest
-               ? 0
-               : rf_fail(err, RF_BAD_MACHINE, "the profile has no guest '%s'; 'richtfest guest list' lists the guests",
-                         recovery->name);
-}
-
-static int lock_node(struct rf_lock *ret_lock, rf_error **err)
-{
-    return rf_node_lock(RF_RUN_DIR, WHAT, ret_lock, NULL, err);
 }
 
 /* Each step has a function that returns its sentence, or NULL if the choice does not need it. */
@@ -281,7 +255,7 @@ static int restore_job(struct rf_backup *backup, const struct rf_node_guest *gue
     const struct rf_restore_request request = {rf_json_string(backup_of(choice), "snapshot"),
                                                RF_RESTORE_COMPLETE,
                                                true,
-                                               lock_node,
+                                               rf_recovery_lock,
                                                download_pool(guest, choice),
                                                json_object_get(candidate_of(choice), "disks"),
                                                choice};
@@ -367,7 +341,7 @@ static int start(struct rf_recovery *recovery, rf_error **err)
     if (present && rf_damage_check(model, recovery->env->runner, recovery->name, err) < 0)
         return rf_wrap(err, "%s stays off; repeat the command to choose other data", recovery->name);
     if ((model->cluster && rf_cluster_report_restored(model->cluster, recovery->env->runner, err) < 0) ||
-        reopen(recovery, err) < 0 || rf_guest_start(recovery->env, recovery->guest, err) < 0)
+        rf_recovery_reopen(recovery, err) < 0 || rf_guest_start(recovery->env, recovery->guest, err) < 0)
         return rf_wrap(err, "%s has its disks, but is not ready; 'richtfest apply --node' tries again", recovery->name);
     return 0;
 }
@@ -456,25 +430,6 @@ int rf_recovery_check_space(const struct rf_recovery *recovery, const json_t *ch
     return 0;
 }
 
-int rf_recovery_lead(rf_runner *runner, const json_t *answers, const char *off, bool check, rf_error **err)
-{
-    rf_autolock struct rf_lock alone = {0};
-    rf_autocluster rf_cluster *cluster = !check && lock_node(&alone, err) < 0 ? NULL : rf_cluster_load("", err);
-    const char *node;
-    json_t *answer;
-    if (!cluster || !rf_same(cluster->leader->id, off))
-        return cluster ? 0 : -1;
-    json_object_foreach((json_t *)answers, node, answer)
-    {
-        if (rf_rpc_key_refused(answer))
-            return rf_fail(err, RF_BAD_MACHINE,
-                           "%s is running and refuses this node's key, so this node was replaced or removed", node);
-    }
-    if (rf_cluster_majority(cluster, answers, off, err) < 0)
-        return rf_wrap(err, "cannot take the leadership over");
-    return check ? 0 : rf_cluster_lead_after(cluster, runner, answers, err);
-}
-
 struct run {
     struct rf_recovery *recovery;
     const struct step *todo[RF_COUNT(steps)];
@@ -489,7 +444,8 @@ static int run_next(void *job, struct rf_step_env *env, rf_error **err)
     const struct step *step = run->todo[run->next++];
     struct rf_step_env *outer = recovery->env;
     recovery->env = env;
-    if ((step->unlocked || lock_node(&recovery->alone, &run->failure) == 0) && reopen(recovery, &run->failure) == 0)
+    if ((step->unlocked || rf_recovery_lock(&recovery->alone, &run->failure) == 0) &&
+        rf_recovery_reopen(recovery, &run->failure) == 0)
         step->run(recovery, &run->failure);
     recovery->env = outer;
     rf_lock_release(&recovery->alone);
@@ -527,7 +483,7 @@ int rf_recovery_run(struct rf_recovery *recovery, json_t *choice, rf_error **err
     struct run run = {.recovery = recovery};
 
     rf_autofree char *kill_at = rf_session_kill_at();
-    if (reopen(recovery, err) < 0) /* the recovery of another guest may have confirmed the placement */
+    if (rf_recovery_reopen(recovery, err) < 0) /* the recovery of another guest may have confirmed the placement */
         return -1;
     recovery->choice = choice;
     for (size_t i = 0, count = 0; i < RF_COUNT(steps); i++) {
@@ -542,54 +498,6 @@ int rf_recovery_run(struct rf_recovery *recovery, json_t *choice, rf_error **err
     rf_autoerror rf_error *failure = run.failure;
     rf_lock_release(&recovery->claim);
     return result < 0 ? report_failure(recovery, failure ?: error, err) : 0;
-}
-
-int rf_recovery_sync(rf_runner *runner, json_t **ret_answers, rf_error **err)
-{
-    rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_open_partly(&node, err) < 0)
-        return -1;
-    const rf_cluster *cluster = node.model->cluster;
-    if (!cluster)
-        return 0;
-    if (cluster->state != RF_CLUSTER_MEMBER)
-        return rf_fail(err, RF_BAD_MACHINE, "this node is not a member of cluster %s", cluster->id);
-    if (rf_cluster_sync(cluster, runner, ret_answers, err) < 0)
-        return -1;
-    const bool majority = rf_cluster_majority(cluster, *ret_answers, NULL, NULL) == 0;
-    return majority && !rf_cluster_confirmed(cluster) ? rf_cluster_confirm(cluster->root, err) : 0;
-}
-
-/* On a rebuilt node, each run takes the claim of a guest that it holds back, only to find the same reason again. */
-static void await_held_restore(const rf_node_model *model, const char *name)
-{
-    for (const double deadline = rf_now() + HELD_SECONDS; rf_now() < deadline; sleep(1)) {
-        rf_autojson json_t *record = rf_operation_load(model->root, name);
-        rf_autofree char *holder = rf_claim_holder(model, name, RF_OP_RESTORE);
-        if (!holder || !rf_operation_scheduled(record) || json_object_get(record, "epoch"))
-            return;
-    }
-}
-
-int rf_recovery_open(struct rf_recovery *recovery, const char *name, bool claim, rf_error **err)
-{
-    recovery->name = rf_strdup(name);
-    if (reopen(recovery, err) < 0)
-        return -1;
-    if (rf_location_require("", name, err) < 0)
-        return rf_wrap(err, "start the pool, or if it is lost for good, run 'richtfest pool forget'");
-    if (claim)
-        await_held_restore(recovery->node.model, name);
-    if (claim && rf_guest_claim(recovery->node.model, name, RF_OP_RECOVER, &recovery->claim, err) < 0)
-        return -1;
-    return reopen(recovery, err);
-}
-
-void rf_recovery_close(struct rf_recovery *recovery)
-{
-    rf_lock_release(&recovery->claim);
-    rf_on_node_close(&recovery->node);
-    free(RF_STEAL(recovery->name));
 }
 
 int rf_recovery_serve(const json_t *args, rf_runner *runner, rf_error **err)

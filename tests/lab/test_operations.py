@@ -204,8 +204,8 @@ def test_a_guest_that_runs_on_a_deleted_file_is_saved_before_it_stops(model):
     model.define()
 
 
-@pytest.mark.core
-@pytest.mark.parametrize("name", fixed_walks.REPLICATED)
+@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.long if name == "rebuild" else pytest.mark.core)
+                                  for name in fixed_walks.REPLICATED])
 def test_a_fixed_walk(model_cluster, name):
     walk.follow(model_cluster, fixed_walks.REPLICATED[name])
 

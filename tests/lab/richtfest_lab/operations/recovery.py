@@ -101,7 +101,8 @@ class Emergencies(Data):
         self.forget_kept()
         with self.site.cut_off(former):
             content = self.newest_elsewhere(plans(survivor, f"--from {former.name}")[0])
-            self.run_recovery(survivor, f"--from {former.name} --discard-newer", random, ["take-over", "restore", "failover", "member"])
+            self.run_recovery(survivor, f"--from {former.name} --discard-newer", random,
+                              ["take-over", "restore", "failover", "member"])
         self.sync()
         self.sync()
         self.take_kept(former, "failover-", self.disks)
