@@ -224,7 +224,7 @@ const json_t *rf_series_choose(const struct rf_series *series, const json_t *sna
                 at);
         return NULL;
     }
-    const json_t *snapshot = by_id ? with_id(series, snapshots, at) : rf_series_newest(series, snapshots, limit);
+    const json_t *snapshot = at && by_id ? with_id(series, snapshots, at) : rf_series_newest(series, snapshots, limit);
     if (snapshot)
         return snapshot;
     if (!at && any(series, snapshots, rf_series_names))
