@@ -7,6 +7,7 @@ import pytest
 
 from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.fleet_site import OWN, PROFILE
+from richtfest_lab.nodes.pooled_site import mount_xfs
 from test_fleet import YES, opened
 
 pytestmark = pytest.mark.core
@@ -16,7 +17,7 @@ WRITING, DRILL = "backup: {repository: /mnt/b}\n", "backup: {repository: /mnt/b,
 @pytest.fixture(scope="module")
 def formed(program):
     with opened("fleet-backup", program, (1,)) as made:
-        made.nodes[1].run("mount", "-t", "tmpfs", "-o", "size=50m", "none", "/mnt")
+        mount_xfs(made.nodes[1], "/mnt")
         yield made
 
 
@@ -96,3 +97,12 @@ def test_a_rotation_that_release_0_2_has_begun_is_finished(fleet):
 def test_a_backup_to_a_damaged_repository_fails(fleet):
     fleet.nodes[1].run("sh", "-ec", "richtfest backup run; rm /mnt/b/data/*/*; ! richtfest backup check")
     assert "missing or unreadable" in fleet.station.rows("backup", *YES, status=3)["n1"]["message"]
+
+
+def test_a_tmpfs_is_no_backup_storage(fleet):
+    node = fleet.nodes[1]
+    node.run("mount", "-t", "tmpfs", "none", "/mnt")
+    try:
+        assert "own file systems" in node.run("richtfest", "backup", "run", check=False).stdout
+    finally:
+        node.run("umount", "/mnt")

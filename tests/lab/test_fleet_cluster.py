@@ -9,6 +9,7 @@ from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.container_site import SERVER
 from richtfest_lab.nodes.fleet_site import OWN, PROFILE
+from richtfest_lab.nodes.pooled_site import mount_xfs
 from test_fleet import YES, offline, opened
 
 pytestmark = pytest.mark.core
@@ -104,7 +105,7 @@ def test_each_repository_of_a_cluster_gets_a_new_password(fleet, cluster):
         return fleet.station.results("remove-admin", "bernd", *YES, "--wait=120", "--replace-secrets")
 
     for number, node in enumerate(cluster, 5):
-        node.run("mount", "-t", "tmpfs", "-o", "size=50m", "none", "/mnt")
+        mount_xfs(node, "/mnt")
         fleet.file(number).write_text(OWN.format(number) + CLUSTER + "backup: {repository: /mnt/backup}\n")
     fleet.station.run("apply", *YES, "--wait=120")
     fleet.station.run("backup", *YES)
@@ -144,7 +145,7 @@ def test_a_shared_password_that_was_out_of_use_is_replaced_on_its_return(fleet, 
 
     back_up_to(fleet, f"{REST}/r")
     for node in cluster:
-        node.run("mount", "-t", "tmpfs", "-o", "size=50m", "none", "/srv")
+        mount_xfs(node, "/srv")
     back_up_to(fleet, "/srv/backup")
     remove()
     assert "may know" in " ".join(back_up_to(fleet, f"{REST}/new")["n5"]["warnings"])

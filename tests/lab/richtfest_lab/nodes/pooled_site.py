@@ -52,18 +52,24 @@ def add_xfs(node: Container, path: str) -> pathlib.Path:
     return place
 
 
-def mount_bulk(node: Container) -> None:
-    """Gives a running node the file system of XFS_POOL."""
-    image = node.folder / "bulk.xfs"
+def mount_xfs(node: Container, path: str) -> None:
+    """Mounts a new file system in a running node."""
+    image = node.folder / "new.xfs"
     subprocess.run(["mkfs.xfs", "-q", "-d", f"file,name={image},size=8g"], check=True)
     loop = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
     try:
         node.path(loop).unlink(missing_ok=True)  # a native guest may have used that number before
         os.mknod(node.path(loop), stat.S_IFBLK | 0o600, os.stat(loop).st_rdev)
-        node.run("sh", "-ec", f"mkdir -p {BULK_MOUNT}; mount {loop} {BULK_MOUNT}; mkdir {BULK}")
+        node.run("sh", "-ec", f"mkdir -p {path}; mount {loop} {path}")
     finally:
         subprocess.run(["losetup", "--detach", loop], check=True)  # takes effect once it is unmounted
         image.unlink()
+
+
+def mount_bulk(node: Container) -> None:
+    """Gives a running node the file system of XFS_POOL."""
+    mount_xfs(node, BULK_MOUNT)
+    node.run("mkdir", BULK)
 
 
 def cache_cpu_properties(node: Container) -> None:
