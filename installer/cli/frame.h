@@ -56,7 +56,7 @@ struct rf_session *rf_call_session(struct rf_call *call, const char *event_file,
 /* The same with the node's event log and the profile's report.url. */
 struct rf_session *rf_call_report(struct rf_call *call, const rf_profile *profile, const char *spool);
 
-/* Emits the session's last event, which is all that is said of `error`. Returns the exit status. */
+/* Emits the session's last event, the only report of `error`. Returns the exit status. */
 int rf_call_end(struct rf_call *call, const rf_error *error, const char *message);
 
 /* Waits until the session's reports are delivered, and closes it. */
