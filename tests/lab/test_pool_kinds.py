@@ -116,8 +116,8 @@ def cut_the_power(site):
     assert next(one for one in node.counted() if one[0] > written[0])[1] > written[1]
 
 
-def reinstall_and_import(site):
-    """The node loses all records and links, as with new system disks."""
+def reinstall(site):
+    """The node loses all records and links, as with new system disks. Returns the pattern and the disks' paths."""
     node = site.node
     pattern = node.write()
     paths = node.sh(f"cd {BULK}; realpath {' '.join(FILES)}").split()
@@ -126,7 +126,25 @@ def reinstall_and_import(site):
     if site.server:
         assert "--adopt" in node.richtfest("pool start bulk", 3)
     node.richtfest("pool start bulk" + " --adopt" * bool(site.server))
-    assert list(node.pool_problems()) == ["pool/bulk/orphans"]
+    assert list(node.pool_problems()) == ["pool/bulk/surviving/box"]
+    return pattern, paths
+
+
+def reinstall_and_recover(site):
+    node = site.node
+    pattern, paths = reinstall(site)
+    site.create_repository()
+    assert "guest recover box" in node.richtfest("pool prune bulk --yes", 3)
+    node.richtfest("guest recover box --yes")
+    node.sh("systemctl start richtfest-apply.service")  # awaits the run that it has started
+    assert node.sh(f"cd {BULK}; realpath {' '.join(FILES)}").split() == paths
+    assert (node.state(), node.pool_problems()) == ("running", {})
+    node.assert_holds(pattern)
+
+
+def reinstall_and_import(site):
+    node = site.node
+    pattern, paths = reinstall(site)
     if not paths[0].startswith("/dev/"):
         paths = [node.sh(f"mv {path} {BULK}/old{n}.qcow2; echo {BULK}/old{n}.qcow2").strip()
                  for n, path in enumerate(paths)]
@@ -155,7 +173,7 @@ def create_from_a_recipe(site):
     node.sh(f"qemu-img compare {base}/debian.qcow2 {BULK}/fresh.qcow2; qemu-img check {BULK}/fresh.disk2.qcow2")
     node.sh(f"rm -r {BULK}/fresh.* {STATE}/locations {STATE}/guests/fresh")  # as with new system disks
     assert "has no record of it" in node.richtfest("apply --node", 3)
-    node.richtfest("pool prune bulk --yes")
+    node.richtfest("pool prune bulk --yes --discard-newer")
     node.configure(site.pool)
 
 
@@ -165,6 +183,7 @@ def test_a_guest_runs_on_a_server_and_on_volumes(site):
     create_from_a_recipe(site)
     site.populate()
     export_and_move_while_running(site)
+    reinstall_and_recover(site)
     delete_the_guest(site)
     site.node.richtfest("pool forget bulk")
     site.serve("shared-nfs")
@@ -180,7 +199,8 @@ def test_a_guest_runs_on_a_server_and_on_volumes(site):
 def test_all_guest_operations(site):
     site.populate()
     for part in (export_and_move_while_running, snapshot_grow_move_and_roll_back, back_up_and_restore,
-                 *[silence_the_server] * bool(site.server), cut_the_power, reinstall_and_import, delete_the_guest):
+                 *[silence_the_server] * bool(site.server), cut_the_power, reinstall_and_recover, reinstall_and_import,
+                 delete_the_guest):
         part(site)
     if site.server:
         site.server.close()
