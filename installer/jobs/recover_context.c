@@ -57,16 +57,10 @@ int rf_recovery_lead(rf_runner *runner, const json_t *answers, const char *off, 
 {
     rf_autolock struct rf_lock alone = {0};
     rf_autocluster rf_cluster *cluster = !check && rf_recovery_lock(&alone, err) < 0 ? NULL : rf_cluster_load("", err);
-    const char *node;
-    json_t *answer;
     if (!cluster || !rf_same(cluster->leader->id, off))
         return cluster ? 0 : -1;
-    json_object_foreach((json_t *)answers, node, answer)
-    {
-        if (rf_rpc_key_refused(answer))
-            return rf_fail(err, RF_BAD_MACHINE,
-                           "%s is running and refuses this node's key, so this node was replaced or removed", node);
-    }
+    if (rf_rpc_require_accepted(answers, err) < 0)
+        return -1;
     if (rf_cluster_majority(cluster, answers, off, err) < 0)
         return rf_wrap(err, "cannot take the leadership over");
     return check ? 0 : rf_cluster_lead_after(cluster, runner, answers, err);

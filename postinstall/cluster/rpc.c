@@ -114,6 +114,19 @@ bool rf_rpc_key_refused(const json_t *answer)
     return rf_json_string(answer, "error") && strstr(rf_json_string(answer, "error"), KEY_REFUSED);
 }
 
+int rf_rpc_require_accepted(const json_t *answers, rf_error **err)
+{
+    const char *id;
+    json_t *answer;
+    json_object_foreach((json_t *)answers, id, answer)
+    {
+        if (rf_rpc_key_refused(answer))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "%s is running and refuses this node's key, so this node was replaced or removed", id);
+    }
+    return 0;
+}
+
 json_t *rf_rpc_reachable(const rf_cluster *cluster, rf_runner *runner, const json_t *earlier,
                          const struct rf_rpc_call *call)
 {

@@ -31,6 +31,9 @@ json_t *rf_rpc_result(const json_t *answers, const char *id);
 /* Whether an entry of such an object says that the member is running but does not accept this node's key. */
 bool rf_rpc_key_refused(const json_t *answer);
 
+/* Fails if any entry of `answers` says so. */
+int rf_rpc_require_accepted(const json_t *answers, rf_error **err);
+
 /* Like rf_rpc, for a node that is not a member yet. */
 int rf_rpc_to(rf_runner *runner, const struct rf_ssh_target *target, const struct rf_rpc_call *call,
               json_t **ret_result, rf_error **err);

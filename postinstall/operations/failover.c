@@ -156,14 +156,8 @@ static int check_members(const struct rf_node_guest *guest, const struct rf_fail
     const rf_cluster *cluster = guest->node->cluster;
     const struct rf_cluster_member *off = rf_failover_silent_host(guest, answers), *leader = cluster->leader;
     rf_autoerror rf_error *why = NULL;
-    const char *id;
-    json_t *answer;
-    json_object_foreach((json_t *)answers, id, answer)
-    {
-        if (rf_rpc_key_refused(answer))
-            return rf_fail(err, RF_BAD_MACHINE,
-                           "%s is running and refuses this node's key, so this node was replaced or removed", id);
-    }
+    if (rf_rpc_require_accepted(answers, err) < 0)
+        return -1;
     if (leader != cluster->self && leader != off && !rf_rpc_result(answers, leader->id))
         return rf_fail(err, RF_BAD_MACHINE, "the leader %s does not answer; run 'richtfest cluster takeover' first",
                        leader->id);
