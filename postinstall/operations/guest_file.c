@@ -168,6 +168,12 @@ json_t *rf_guest_defined_disks(const rf_node_model *model, const char *name, rf_
     return domain ? rf_domain_disks(domain, err) : NULL;
 }
 
+int rf_guest_require_domain(const rf_node_model *model, const char *guest, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_guest_domain(model, guest, err);
+    return domain ? 0 : -1;
+}
+
 char *rf_guest_definition(const rf_node_model *model, const char *name)
 {
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, NULL);

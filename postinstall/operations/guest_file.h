@@ -11,6 +11,9 @@
  * where it is somebody else's. */
 virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_error **err);
 
+/* Fails unless libvirt has the guest, and it is one of this program. */
+int rf_guest_require_domain(const rf_node_model *model, const char *guest, rf_error **err);
+
 /* Every guest of this program, in the order of the profile, then those that are kept by name: array of {"name",
  * "recipe", "state", "cores", "memory", "disk", "address", "lan" ("office 192.168.20.5/24"), "tuning", "snapshots",
  * "autostart", "in_profile", "restart_needed", "data_disks" (their sizes), "pools" (rf_disk_pools)}; what a guest

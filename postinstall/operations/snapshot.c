@@ -10,12 +10,6 @@
 
 #include <string.h>
 
-int rf_guest_require_domain(const rf_node_model *model, const char *guest, rf_error **err)
-{
-    rf_autodomain virDomainPtr domain = rf_guest_domain(model, guest, err);
-    return domain ? 0 : -1;
-}
-
 json_t *rf_guest_snapshots(const rf_node_model *model, const char *guest, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, guest, err);

@@ -5,9 +5,6 @@
 #include "base/run/command.h"
 #include "postinstall/model/node.h"
 
-/* Fails unless libvirt has the guest, and it is one of this program. */
-int rf_guest_require_domain(const rf_node_model *model, const char *guest, rf_error **err);
-
 /* The guest's snapshots as rf_snapshot_list describes them. The caller owns the array. */
 json_t *rf_guest_snapshots(const rf_node_model *model, const char *guest, rf_error **err);
 

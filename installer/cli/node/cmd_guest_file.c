@@ -171,7 +171,9 @@ static int delete_guest(struct rf_call *call, rf_error **err)
         printf("its trial copy still exists; discard it with 'richtfest guest delete %s --with-its-disk'\n", trial);
     rf_autofree char *kept = rf_guest_kept_disks(model, guest);
     if (kept)
-        printf("the disks that a restore, import or failover has kept still exist; remove them manually:\n%s\n", kept);
+        printf("the disks that a restore, import or failover has kept still exist; 'richtfest guest delete %s --kept "
+               "before-TIME' deletes them:\n%s\n",
+               guest, kept);
     return 0;
 }
 
