@@ -102,3 +102,14 @@ def test_status_ends_with_what_is_not_well(node):
 def test_before_its_first_run_ends_nothing_has_failed(node):
     done = node("status")
     assert "last run" not in done.stdout and re.search(r"^NOT healthy: .*guest dc1; see above\.$", done.stdout, re.M), done.stdout
+
+
+def test_the_export_has_the_former_passwords_of_the_repository(node, tmp_path):
+    (node.state / "ssh/ssh_host_ed25519_key").write_text("SECRET HOST KEY\n")
+    (node.state / "ca/backup").mkdir(parents=True)
+    passwords = {"ca/backup/password": "new", "ca/backup/password.before-1": "old"}
+    for name, password in passwords.items():
+        (node.state / name).write_text(password)
+    opened = subprocess.run(["age", "-d", "-i", tmp_path / ".ssh/id_ed25519"], input=node("state", "export").stdout,
+                            capture_output=True, text=True, check=True)
+    assert passwords.items() <= json.loads(opened.stdout)["files"].items()

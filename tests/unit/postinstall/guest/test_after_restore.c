@@ -219,6 +219,22 @@ static void only_automatic_snapshots_expire(void **state)
     assert_string_equal(rf_json_string(json_array_get(list, 0), "name"), "mine");
 }
 
+static int snapshots_after_days(struct box *box, int days)
+{
+    rf_snapshots_expire(box->fixture.model, box->fixture.runner, time(NULL) + (time_t)days * 86400);
+    return virDomainSnapshotNum(box->domain, 0);
+}
+
+static void nothing_expires_for_a_week_after_a_jump_of_the_clock(void **state)
+{
+    struct box *box = *state;
+    assert_int_equal(rf_snapshot_before(&box->fixture.env, box->guest, "configure", NULL), 0);
+    assert_int_equal(snapshots_after_days(box, 0), 1);
+    assert_int_equal(snapshots_after_days(box, 400), 1);
+    assert_int_equal(snapshots_after_days(box, 406), 1);
+    assert_int_equal(snapshots_after_days(box, 408), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -228,6 +244,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rollback_can_be_undone_and_renews_the_generation_id, setup, teardown),
         cmocka_unit_test_setup_teardown(a_rollback_that_cannot_be_undone_needs_the_flag, setup, teardown),
         cmocka_unit_test_setup_teardown(only_automatic_snapshots_expire, setup, teardown),
+        cmocka_unit_test_setup_teardown(nothing_expires_for_a_week_after_a_jump_of_the_clock, setup, teardown),
     };
     return cmocka_run_group_tests_name("postinstall/after_restore", tests, NULL, NULL);
 }
