@@ -215,7 +215,7 @@ static int unsettle(const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autofree char *state = rf_guest_directory(guest->node->root, guest->asked->name);
     if (rf_handed_over_remove(guest->node->root, guest->asked->name, err) < 0 || rf_remove_tree(state, err) < 0 ||
-        rf_lineage_begin(guest, NULL, NULL, err) < 0)
+        rf_lineage_begin(guest, rf_lineage_named(NULL), NULL, err) < 0)
         return -1;
     return rf_guest_renew_born(guest, err);
 }

@@ -120,10 +120,9 @@ struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const 
     return lineage;
 }
 
-int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, const struct rf_lineage *former,
+int rf_lineage_begin(const struct rf_node_guest *guest, struct rf_lineage lineage, const struct rf_lineage *former,
                      rf_error **err)
 {
-    struct rf_lineage lineage = rf_lineage_of_export(guest, source);
     if (!*lineage.id)
         rf_uuid_random(lineage.id);
     /* A former host that is cut off must not get its successor's term from an export. */

@@ -52,9 +52,9 @@ int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_
 /* The lineage that is recorded for this guest beside the exported disk `source`; without an id if there is none. */
 struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const char *source);
 
-/* Records the lineage of a new disk: that of the export `source` if it has one for this guest, else a new one.
- * An export of the `former` lineage continues that record. Both may be NULL. */
-int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, const struct rf_lineage *former,
+/* Records the lineage of a new disk: `lineage` if it has an id, else a new one. If it is the `former` lineage, which
+ * may be NULL, that record continues. */
+int rf_lineage_begin(const struct rf_node_guest *guest, struct rf_lineage lineage, const struct rf_lineage *former,
                      rf_error **err);
 
 /* Records `former` again if an older disk of the same lineage has brought an older record with it. */

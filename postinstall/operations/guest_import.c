@@ -67,14 +67,15 @@ int rf_guest_import_clean(const rf_node_model *model, const char *name, rf_error
 }
 
 /* The guest's passwords are not generated again. Only those that probes need are, and the guest is reconfigured. */
-static int mark_provisioned(const struct rf_node_guest *guest, const char *source, rf_error **err)
+static int mark_provisioned(const struct rf_node_guest *guest, const char *source, struct rf_lineage lineage,
+                            rf_error **err)
 {
     rf_autofree char *state = rf_guest_directory(guest->node->root, guest->asked->name);
     rf_autofree char *text = rf_format("{\"uuid\": \"%s\", \"recipe\": \"%s\"}\n", guest->uuid, guest->recipe->name);
     const struct rf_lineage former = rf_lineage_of(guest);
     if (rf_remove_tree(state, err) < 0 || rf_guest_address_keep(guest, err) < 0 ||
         rf_guest_renew_born(guest, err) < 0 || rf_secret_mark_known(guest, err) < 0 ||
-        rf_lineage_begin(guest, source, &former, err) < 0 || (source && rf_restored_mark(guest, NULL, err) < 0))
+        rf_lineage_begin(guest, lineage, &former, err) < 0 || (source && rf_restored_mark(guest, NULL, err) < 0))
         return -1;
     return rf_record_write(rf_guest_record(guest, RF_REC_SETTLED), text, err);
 }
@@ -211,7 +212,8 @@ static int check_no_image(const struct rf_node_guest *guest, rf_error **err)
 static int place_all(const struct rf_node_guest *guest, const struct staged *staged, size_t count, const char *source,
                      struct rf_fork fork, rf_error **err)
 {
-    if (check_no_image(guest, err) < 0 || mark_provisioned(guest, source, err) < 0 ||
+    if (check_no_image(guest, err) < 0 ||
+        mark_provisioned(guest, source, rf_lineage_of_export(guest, source), err) < 0 ||
         rf_lineage_advance(guest, fork, err) < 0)
         return -1;
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
@@ -224,10 +226,9 @@ static int place_all(const struct rf_node_guest *guest, const struct staged *sta
 }
 
 /* An export may be from before a failover, and must not bring that epoch back. */
-static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *guest, const char *source,
+static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *guest, struct rf_lineage exported,
                                const json_t *former)
 {
-    const struct rf_lineage exported = rf_lineage_of_export(guest, source);
     const struct rf_fork own = rf_lineage_of(guest).fork, begun = rf_fork_of(former);
     const bool other = *exported.id && strcmp(exported.id, rf_lineage_of(guest).id) != 0;
     const struct rf_fork known = other ? exported.fork : own;
@@ -290,7 +291,7 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
         convert_all(runner, guest, &appliance, &staged, err) < 0)
         return -1;
     rf_autojson json_t *former = rf_operation_load(guest->node->root, guest->asked->name);
-    const struct rf_fork fork = fork_for(runner, guest, files[0], former);
+    const struct rf_fork fork = fork_for(runner, guest, rf_lineage_of_export(guest, files[0]), former);
     if (rf_operation_begin(guest->node, guest->asked->name, RF_OP_IMPORT, rf_fork_json(fork), err) < 0)
         return -1;
     if (make_way(runner, guest, firmware, ret_kept, err) == 0)
@@ -308,6 +309,14 @@ static void remove_description(const char *boot)
     rf_remove_tree(firmware, NULL);
 }
 
+/* Surviving disks, and those kept in a full pool, have no record. They are the guest's own, so its backups and its
+ * replication go on. */
+static struct rf_lineage lineage_of_set(const struct rf_node_guest *guest, const char *boot)
+{
+    const struct rf_lineage recorded = rf_lineage_of_export(guest, boot);
+    return *recorded.id ? recorded : rf_lineage_of(guest);
+}
+
 int rf_guest_adopt(rf_runner *runner, const struct rf_node_guest *guest, json_t *images, json_t *choice,
                    char **ret_kept, rf_error **err)
 {
@@ -316,14 +325,15 @@ int rf_guest_adopt(rf_runner *runner, const struct rf_node_guest *guest, json_t 
     rf_autojson json_t *firmware = rf_exported_firmware_read(guest, boot, err);
     if (!firmware || rf_guest_may_replace_disk(guest, err) < 0 || rf_partial_remove(guest, err) < 0)
         return -1;
-    const struct rf_fork fork = fork_for(runner, guest, boot, former);
+    const struct rf_lineage lineage = lineage_of_set(guest, boot);
+    const struct rf_fork fork = fork_for(runner, guest, lineage, former);
     json_t *details = rf_fork_json(fork);
     json_object_set(details, "recover", choice);
     if (rf_operation_begin(guest->node, name, RF_OP_IMPORT, details, err) < 0 ||
         rf_guest_put_disk_away(guest, images, ret_kept, err) < 0 ||
         rf_exported_firmware_install(runner, guest, firmware, err) < 0 ||
         (rf_guest_foreign(guest) && rf_uefi_make_for_import(runner, guest, err) < 0) ||
-        mark_provisioned(guest, boot, err) < 0 || rf_lineage_advance(guest, fork, err) < 0)
+        mark_provisioned(guest, boot, lineage, err) < 0 || rf_lineage_advance(guest, fork, err) < 0)
         return -1;
     for (size_t i = json_array_size(images); i-- > 0;)
         if (rf_disk_adopt_used(runner, guest, i, json_string_value(json_array_get(images, i)), err) < 0)

@@ -17,7 +17,8 @@ WALKS = {
                 write:5 replicate:1 failover:1 write:6 backup:1 write:7 replicate:1 lose_host:1""",
     "recovery": """write:1 backup:1 write:2 recover:1 write:3 undo_restore:1 replicate:1 write:4 return_to_copy:1
                    full_pool:1 backup:1 write:5 dead_host:1""",
-    "rebuild": "write:1 backup:1 replicate:1 rebuild_node:1",
+    # The first rebuild has no backup from which to take the lineage.
+    "rebuild": "write:1 replicate:1 rebuild_node:1 write:2 backup:1 replicate:1 rebuild_node:1",
 }
 REPLICATED = {name: text.split() for name, text in WALKS.items()}
 # A guest in a shared pool has no copy, and its pool is no node's own.

@@ -110,7 +110,7 @@ static void a_success_counts_only_for_its_repository_and_disk(void **state)
     assert_true(rf_survey_due(fixture.model));
     fixture_write(&fixture, RF_BACKUP_STATE "/repository", fixture.profile->backup.repository, 0600);
     assert_true(has_success(&fixture));
-    assert_int_equal(rf_lineage_begin(&fixture.model->guests[0], NULL, NULL, NULL), 0);
+    assert_int_equal(rf_lineage_begin(&fixture.model->guests[0], rf_lineage_named(NULL), NULL, NULL), 0);
     assert_false(has_success(&fixture));
 }
 
@@ -196,12 +196,12 @@ static void an_export_carries_the_lineage_only_to_the_same_guest(void **state)
     fixture_write(&fixture, RF_STATE_GUESTS "/small/settled.json", "{}", 0600);
     assert_int_equal(rf_lineage_export(fixture.model, "large", disk, 0, NULL), 0);
     const struct rf_lineage exported = rf_lineage_of(large);
-    assert_int_equal(rf_lineage_begin(large, NULL, NULL, NULL), 0);
-    assert_int_equal(rf_lineage_begin(small, disk, NULL, NULL), 0);
+    assert_int_equal(rf_lineage_begin(large, rf_lineage_named(NULL), NULL, NULL), 0);
+    assert_int_equal(rf_lineage_begin(small, rf_lineage_of_export(small, disk), NULL, NULL), 0);
     const struct rf_lineage recreated = rf_lineage_of(large), renamed = rf_lineage_of(small);
     assert_string_not_equal(recreated.id, exported.id);
     assert_string_not_equal(renamed.id, exported.id);
-    assert_int_equal(rf_lineage_begin(large, disk, NULL, NULL), 0);
+    assert_int_equal(rf_lineage_begin(large, rf_lineage_of_export(large, disk), NULL, NULL), 0);
     const struct rf_lineage imported = rf_lineage_of(large);
     assert_string_equal(imported.id, exported.id);
     assert_true(imported.inherits && !recreated.inherits && !renamed.inherits);
