@@ -15,8 +15,6 @@
 #include "postinstall/restore/missed.h"
 #include "postinstall/storage/pool.h"
 
-#define FULL_BYTES (16 * RF_MIB)
-
 struct planning {
     const struct rf_recovery *recovery;
     const struct rf_node_guest *guest;
@@ -129,12 +127,6 @@ static int plan_resumption(const struct planning *planning, json_t *begun, rf_er
     return 0;
 }
 
-static bool is_full(const rf_node_model *model, const char *pool)
-{
-    struct rf_pool_usage usage;
-    return rf_pool_usage(model->root, pool, &usage, NULL) == 0 && usage.free < FULL_BYTES;
-}
-
 /* In a full pool, the guest would pause again. Proposes the first other pool that has room for its disks. */
 static int leave_full_pool(struct planning *planning, rf_error **err)
 {
@@ -145,7 +137,7 @@ static int leave_full_pool(struct planning *planning, rf_error **err)
     uint64_t bytes = 0;
     for (size_t i = 0; i < disks.count && rf_guest_is_local(guest); i++) {
         bytes += rf_pool_taken_by(disks.items[i].image);
-        if (rf_exists(disks.items[i].image) && is_full(guest->node, disks.items[i].pool))
+        if (rf_exists(disks.items[i].image) && rf_pool_is_full(guest->node, disks.items[i].pool))
             full = disks.items[i].pool;
     }
     for (size_t i = 0; full && !planning->pool && i <= profile->storage.pools_count; i++) {

@@ -376,6 +376,23 @@ json_t *rf_recovery_describe(const struct rf_recovery *recovery, const json_t *c
     return texts;
 }
 
+/* A full pool in which the guest would run, or NULL. A download checks its own space. The caller frees it. */
+static char *full_destination(const struct rf_node_guest *guest, const json_t *choice)
+{
+    const char *pool = rf_json_string(choice, "pool");
+    if (!pool && rf_candidate_kind(candidate_of(choice)) == RF_DATA_COPY)
+        pool = RF_MAIN_POOL;
+    if (pool)
+        return rf_pool_is_full(guest->node, pool) ? rf_strdup(pool) : NULL;
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        const char *path = rf_candidate_disk(candidate_of(choice), i);
+        rf_autofree char *own = path && !rf_starts_with(path, "/dev/") ? rf_pool_of_path(path) : NULL;
+        if (own && rf_pool_is_full(guest->node, own))
+            return RF_STEAL(own);
+    }
+    return NULL;
+}
+
 /* What the node checks on which the guest is to run. */
 static int check_target(const struct rf_recovery *recovery, const json_t *choice, rf_error **err)
 {
@@ -386,6 +403,11 @@ static int check_target(const struct rf_recovery *recovery, const json_t *choice
     options.move_target = RF_PEER_NOTHING; /* the failover itself asks that node */
     if (pool && rf_guest_require_pool(guest, pool, err) < 0)
         return rf_wrap(err, "cannot put %s into pool %s", recovery->name, pool);
+    rf_autofree char *full = full_destination(guest, choice);
+    if (full)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "pool %s is full, so %s would pause; free up space there, or select another pool with --pool",
+                       full, recovery->name);
     if (rf_guest_is_local(guest) && way_of(guest, choice) != BY_FAILOVER)
         return 0;
     if (rf_failover_check(guest, NULL, &options, err) < 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/admission/require.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/data_disk.h"
@@ -11,6 +12,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/pool_room.h"
 #include "postinstall/sharing/follow.h"
 
 #define FOR(action) (1U << RF_DO_##action)
@@ -110,6 +112,20 @@ static int leader_answers(const rf_node_model *model, const char *name, rf_error
 }
 
 /* In the order in which they are checked. */
+/* Kept disks need their lineage and TPM state beside them, and a full file system may even refuse a new name. */
+static int room_to_keep(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    const char *name = guest->asked->name;
+    for (size_t i = 0; i < disks.count; i++)
+        if (rf_exists(disks.items[i].image) && rf_pool_is_full(guest->node, disks.items[i].pool))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "pool %s is full, so the present disks of %s cannot be kept there; free up space, or first "
+                           "move them with 'richtfest guest recover %s'",
+                           disks.items[i].pool, name, name);
+    return 0;
+}
+
 static const struct precondition {
     const char *title;
     named_check *named;
@@ -151,6 +167,8 @@ static const struct precondition {
     {"Exactly those disks are attached, without an overlay", .listed = disks_attached, .about_disks = true,
      .actions = FOR(BACKUP) | FOR(EXPORT_LISTED) | FOR(REPLICATE) | FOR(POOL_MOVE),
      .others = "They work on the disks that are attached."},
+    {"Its pools are not full", .listed = room_to_keep, .actions = FOR(DISPLACE),
+     .others = "They put no disks aside, or ask for the space that they need."},
     {"In a shared pool, the leader answers", leader_answers,
      .actions = FOR(SNAPSHOT) | FOR(DELETE_SNAPSHOT) | FOR(ROLLBACK) | FOR(UPGRADE),
      .others =

@@ -220,3 +220,9 @@ void rf_pool_turn_end(struct rf_pool_turn *turn)
         pthread_mutex_unlock(&turn->room->turn);
     turn->room = NULL;
 }
+
+bool rf_pool_is_full(const rf_node_model *model, const char *pool)
+{
+    struct rf_pool_usage usage;
+    return rf_pool_usage(model->root, pool, &usage, NULL) == 0 && usage.free < 16 * RF_MIB;
+}

@@ -66,3 +66,6 @@ void rf_pool_room_free(struct rf_pool_room *room);
 
 /* The bytes that new images may take in the pool, beyond its reserve; 0 if it cannot be asked. */
 uint64_t rf_pool_room_left(const rf_node_model *model, const char *pool);
+
+/* Whether a guest that writes to the pool would pause at once. False if the pool cannot be asked. */
+bool rf_pool_is_full(const rf_node_model *model, const char *pool);

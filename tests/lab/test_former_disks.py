@@ -7,11 +7,10 @@ import time
 
 import pytest
 
-from richtfest_lab.network import rest_server
-from richtfest_lab.nodes.container_node import POOL, STATE
-from richtfest_lab.nodes.container_site import REPOSITORY
+from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.pooled_site import richtfest, state
 from richtfest_lab.operations.cases import (
+    add_off_site_copy,
     backup_and_newer_copy,
     change_standby,
     do,
@@ -147,19 +146,10 @@ def test_the_kept_disks_of_a_live_restore_name_their_backup_and_can_be_completed
     model.disks = model.copy
 
 
-def add_off_site_copy(model):
-    node = model.host
-    profile = node.path(f"{STATE}/profile.yaml").read_text()
-    backup = f"backup: {{repository: '{REPOSITORY}', test: never, copy: {{repository: '{REPOSITORY}2'}}}}\n"
-    node.path("/root/new.yaml").write_text(re.sub(r"^backup:.*\n( .*\n)*", backup, profile, flags=re.M))
-    richtfest(node, "apply /root/new.yaml")
-    richtfest(node, "backup login", input=rest_server.CREDENTIALS)
-    model.site.sync()
-
-
 def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model):
     former = model.host
-    add_off_site_copy(model)
+    add_off_site_copy(model.host)
+    model.site.sync()
     model.stop(None)
     time.sleep(1)  # backups and copies are dated in whole seconds
     newest = version(model, 6)
@@ -182,7 +172,8 @@ def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model)
 
 
 def test_the_backups_of_a_silent_host_are_copied_off_site(model):
-    add_off_site_copy(model)
+    add_off_site_copy(model.host)
+    model.site.sync()
     do(model, "write", "backup")
     assert "left to their hosts: those of box" in richtfest(model.standby, "backup copy")
     with model.site.cut_off(model.host):

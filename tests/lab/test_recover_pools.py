@@ -2,6 +2,8 @@
 """The newest data survives a rebuild, a full pool and a restore."""
 
 import json
+import os
+import shutil
 import types
 
 import pytest
@@ -9,7 +11,7 @@ import pytest
 from richtfest_lab.benches.container import TOP, wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest
-from richtfest_lab.operations.cases import kill_restore, problems, refused
+from richtfest_lab.operations.cases import add_off_site_copy, kill_restore, problems, refused
 from richtfest_lab.operations.recovery import fill, plans
 from richtfest_lab.operations.recovery_site import (
     REPLICATED,
@@ -117,6 +119,27 @@ def test_a_guest_leaves_its_full_pool(lab, program):
         assert runs(node, "app") == [1, 1] and paths(node, "app")[0].startswith(POOL)
 
 
+def test_no_recovery_ends_in_a_full_pool_or_puts_disks_aside_there(lab, program):
+    with opened(lab.folder, program, {"app": guest()}, alone=True) as site:
+        node = site.nodes[1]
+        richtfest(node, "guest move app --pool bulk")
+        save(node, "app", 1, "backup run")
+        write(node, "app", 2)
+        fill(node)
+        assert "would pause" in refused(node, "richtfest guest recover app --pool bulk --yes")
+        assert "cannot be kept there" in refused(node, "richtfest guest recover app --at 2100-01-01 --yes")
+        assert runs(node, "app") == [2, 2]
+        node.run("rm", f"{BULK_MOUNT}/filler", f"{BULK_MOUNT}/rest")
+        recover(node, "app --pool main", "2")
+        (kept,) = [one["id"] for one in plans(node, "app")[0]["candidates"] if one["kind"] == "kept"]
+        fill(node)
+        assert "would pause" in refused(node, f"richtfest guest recover app --use {kept} --yes")
+        assert runs(node, "app") == [1, 1]
+        recover(node, f"app --use {kept} --pool main")
+        assert runs(node, "app") == [2, 2] and all(path.startswith(POOL) for path in paths(node, "app"))
+        richtfest(node, "backup run app")
+
+
 def test_a_backup_starts_beside_the_guest(lab, program):
     with opened(lab.folder, program, {"app": guest()}, alone=True) as site:
         node = site.nodes[1]
@@ -197,3 +220,33 @@ def test_a_recovery_notices_what_has_changed_since_its_plan(lab, program):
         n2.power_off()
         assert "is the leader now" in recover(n1, "--from n2")
         assert json.loads(n1.path(f"{STATE}/cluster/bundle.json").read_text())["leader"] == "n1"
+
+
+def leave_memory_for_one_guest(node):
+    """It has room for two guests of 128 MiB with their overhead, and the VM `other` takes that of one."""
+    total = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") >> 20
+    profile, reserve = node.path(f"{STATE}/profile.yaml"), f"  reserve: {{memory: {total - 600} MiB}}\n"
+    profile.write_text(profile.read_text().replace("  hostname:", f"{reserve}  hostname:", 1))
+    node.path("/root/other.xml").write_text("<domain type='qemu'><name>other</name><memory unit='MiB'>128</memory>"
+                                            "<os><type>hvm</type></os></domain>")
+    node.virsh("create", "/root/other.xml", "--paused")
+
+
+def test_a_survivor_restores_what_fits_its_memory_from_the_off_site_copy(lab, program):
+    with opened(lab.folder, program, {"app": guest(), "web": guest()}) as site:
+        n1, n2 = site.nodes[1], site.nodes[2]
+        add_off_site_copy(n1)
+        for name in ("app", "web"):
+            save(n1, name, 1, "backup run")
+        richtfest(n1, "backup copy")
+        for node in (n1, n2):
+            richtfest(node, "cluster sync")
+        n1.power_off()
+        shutil.rmtree(site.folder / "restic/customer")
+        leave_memory_for_one_guest(n2)
+        said = n2.run("richtfest", "guest", "recover", "--from", "n1", input="y\n", check=False)
+        assert said.returncode == 3 and said.stdout.count("is left out") == 1 and "of memory" in said.stdout, said
+        assert len({"app", "web"} & set(n2.virsh("list", "--name").split())) == 1
+        n2.virsh("destroy", "other")
+        assert "off-site backup" in recover(n2, "--from n1")
+        assert runs(n2, "app") == runs(n2, "web") == [1, 1]

@@ -14,7 +14,9 @@ import pytest
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import POOL, STATE
+from richtfest_lab.nodes.container_site import REPOSITORY
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations import walk
 from richtfest_lab.operations.commands import Command
@@ -127,6 +129,14 @@ def change_standby(model):
     richtfest(model.host, "apply /root/new.yaml")
     model.sync()
     return model.standby, successor
+
+
+def add_off_site_copy(node):
+    profile = node.path(f"{STATE}/profile.yaml").read_text()
+    backup = f"backup: {{repository: '{REPOSITORY}', test: never, copy: {{repository: '{REPOSITORY}2'}}}}\n"
+    node.path("/root/new.yaml").write_text(re.sub(r"^backup:.*\n( .*\n)*", backup, profile, flags=re.M))
+    richtfest(node, "apply /root/new.yaml")
+    richtfest(node, "backup login", input=rest_server.CREDENTIALS)
 
 
 def fail_over(model, node, flags=""):
