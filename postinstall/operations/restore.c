@@ -130,6 +130,11 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
         (!wanted &&
          (check_legacy(backup, guest, chosen, err) < 0 || rf_missed_refuse_later(backup, guest, chosen, err) < 0)))
         return NULL;
+    if (!wanted && rf_missed_passed_over(guest, rf_json_string(chosen, "id")))
+        rf_step_note(
+            backup->env,
+            "warning: this newest backup was passed over for an older one; 'richtfest guest recover %s' leaves it out",
+            guest->asked->name);
     return chosen;
 }
 

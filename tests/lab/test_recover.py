@@ -72,6 +72,9 @@ def test_a_ruined_backup_is_passed_over_for_good(pair):
     save(n1, "app", 66, "backup run")
     richtfest(n1, "guest snapshot app cautious")
     assert "snapshots (cautious)" in recover(n1, f"app --at {good}")
+    n1.virsh("destroy", "app")
+    assert "was passed over" in richtfest(n1, "backup restore app")
+    recover(n1, f"app --at {good}")
     assert runs(n1, "app") == [3, 3]  # and again once its node is dead
 
 
