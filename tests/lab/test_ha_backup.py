@@ -199,6 +199,19 @@ def test_a_restored_guest_is_protected_again_and_its_former_disk_is_kept(site, m
     assert volume not in active.sh("lvs; losetup") + standby.sh("lvs; losetup")
 
 
+def test_a_running_guest_is_recovered_from_its_backup_and_protected_again(site):
+    active = ends(site)[0]
+    active.sh(f"richtfest backup run {GUEST}")
+    volume, (success, (boots, writes)) = active.volume(), saved(active)
+    seen = len(active.counted())
+    active.sh(f"richtfest guest recover {GUEST} --at {success['snapshot']} --yes")
+    until("the guest boots", lambda: (boots + 1, writes + 1) in active.counted()[seen:])
+    until("the guest has new replicas", lambda: active.bundle()["guests"][GUEST].get("ha", {}).get("state") == "active",
+          10)
+    assert site.protected(active)[0] is active and active.volume() != volume
+    active.sh(f"rm {POOL}/{GUEST}.before-*.qcow2")
+
+
 def test_a_guest_whose_image_does_not_open_is_restored_and_keeps_its_replicas(site):
     active = ends(site)[0]
     active.sh(f"richtfest backup run {GUEST}; richtfest guest shutdown {GUEST}")

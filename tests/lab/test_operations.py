@@ -321,7 +321,7 @@ def test_the_copy_of_a_deleted_guest_outlasts_a_change_of_standby(model):
     for node in model.site.members:
         richtfest(node, "apply --node", check=False)
     model.sync()
-    assert f"{former.name} has a copy" in refused(model.host, "richtfest backup restore box")
+    assert f"the copy of box on {former.name}" in refused(model.host, "richtfest backup restore box")
     richtfest(model.host, "guest delete box --with-its-disk")
     fail_over(model, former)
 

@@ -59,7 +59,9 @@ def test_a_guest_gets_no_empty_disk_while_its_pool_is_away(model):
     version(model, 1)
     do(model, "backup")
     richtfest(model.host, "guest move box --pool bulk --disk 2")
-    assert "still has a disk of box" in apply_changed(model, "name: bulk", "name: other", check=False)
+    assert "guest move box --pool main" in apply_changed(model, "name: bulk", "name: other", check=False)
+    assert "guest delete box" in apply_changed(model, r"(?s)name: bulk(.*)name: box", r"name: other\1name: next",
+                                               check=False)
     with without_pool(model.host):
         for line in ("richtfest guest start box", "virsh start box", "richtfest backup run box",
                      "richtfest apply --node", "richtfest backup restore box", "richtfest guest move box --pool main"):
@@ -155,7 +157,8 @@ def test_an_import_after_a_forgotten_pool_starts_the_imported_disks(model):
     richtfest(model.host, "guest start box")
     assert BULK not in model.host.virsh("domblklist", "box")
     assert "gone" not in richtfest(model.host, "guest snapshot --list box")
-    richtfest(model.host, "pool prune bulk --yes")
+    assert "guest recover box" in refused(model.host, "richtfest pool prune bulk --yes")  # they are newer
+    richtfest(model.host, "pool prune bulk --yes --discard-newer")
     richtfest(model.host, "apply --node")
 
 
@@ -253,7 +256,7 @@ def test_images_without_a_record_are_kept_and_can_be_imported_or_restored(model)
         model.stop(None)
         model.host.virsh("undefine", "box", "--snapshots-metadata")
         model.host.path(f"{STATE}/locations/box.json").unlink()
-        assert "pool/bulk/orphans" in problems(model.host)
+        assert "pool/bulk/surviving/box" in problems(model.host)
 
     richtfest(model.host, "guest move box --pool bulk")
     with profile_names_the_pool(model.host):

@@ -18,6 +18,7 @@ from richtfest_lab.nodes.shared_site import SharedSite, apply_edited
 from richtfest_lab.operations import cases
 from richtfest_lab.operations.cases import problems, refused, version
 from richtfest_lab.operations.commands import await_boot
+from richtfest_lab.operations.recovery_site import recover
 from richtfest_lab.suite import LOGS
 
 STALL_ROLLBACK = """cp /usr/bin/qemu-img /srv/qemu-img
@@ -83,6 +84,17 @@ def test_any_member_takes_over_and_the_former_host_lets_go(shared):
     shared.site.power_on(former)
     assert_runs_on(shared, heir)
     assert "late" in shared.snapshot_names()
+
+
+@pytest.mark.long
+def test_a_dead_nodes_guest_is_recovered_on_its_disks_in_the_pool(shared):
+    former, (heir, _) = shared.host, shared.others
+    richtfest(former, "backup run box")
+    version(shared, 5)
+    former.power_off()
+    assert "Start box on this node from" in recover(heir, f"--from {former.name}")
+    shared.site.power_on(former)
+    assert_runs_on(shared, heir)
 
 
 @pytest.mark.core

@@ -247,7 +247,7 @@ def test_the_copy_of_a_deleted_guest_outlasts_the_removal_of_replicate(model):
         richtfest(host, "apply --node", check=False)
         model.site.sync()
         which(standby, COPY, newest)
-    assert f"{standby.name} has a copy" in refused(host, "richtfest backup restore box")
+    assert f"the copy of box on {standby.name}" in refused(host, "richtfest backup restore box")
     assert "may have the only copy" in refused(host, f"richtfest cluster remove {standby.name}")
     host.run("qemu-img", "create", "-f", "qcow2", "/srv/empty.qcow2", "1G")
     assert "from the same file" in richtfest(

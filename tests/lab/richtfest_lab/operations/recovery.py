@@ -2,6 +2,7 @@
 """The model's emergencies. Each ends with one `guest recover`, which may be killed and repeated."""
 
 import json
+import re
 import subprocess
 import time
 
@@ -26,7 +27,13 @@ class Emergencies(Data):
     def forget_kept(self):
         """The model does not know what they hold, and they may be newer than its copy and backups."""
         for node in self.site.members:
-            node.run("sh", "-c", f"rm -rf {POOL}/box.before-* {BULK}/box.before-*")
+            names = node.run("sh", "-c", f"ls {POOL} {BULK}", check=False).stdout
+            for stem in set(re.findall(r"^box\.(before-[^.]+)\.", names, re.M)):
+                richtfest(node, f"guest delete box --kept {stem}")
+
+    def has_own_xfs(self):
+        """Only such a pool can be filled, or copied to another container."""
+        return not self.shared and "xfs" in self.site.pools
 
     def run_recovery(self, node, words, random, steps):
         if random.random() < 0.4:
@@ -77,7 +84,7 @@ class Emergencies(Data):
 
     def full_pool(self, random):
         """After a snapshot, the guest's next write needs space."""
-        if self.shared:
+        if not self.has_own_xfs():
             return False
         self.stop(random)
         richtfest(self.host, "guest move box --pool bulk")
@@ -111,7 +118,7 @@ class Emergencies(Data):
 
     def rebuild_node(self, random):
         """The host loses its system disks and is installed again. Its pool survives with the newest data."""
-        if self.shared or not self.others:
+        if not self.has_own_xfs():
             return False
         self.stop(random)
         richtfest(self.host, "guest move box --pool bulk")

@@ -13,6 +13,8 @@ done"""
 
 
 class SingleNode:
+    pools = ""
+
     def __init__(self, site):
         self.members, self.clustered = [RemoteNode(site)], site.clustered
 
