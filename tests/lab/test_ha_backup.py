@@ -149,17 +149,6 @@ def test_a_rollback_to_a_guest_that_was_off_keeps_it_off(site):
     assert active.bundle()["guests"][GUEST]["ha"]["shut_down"]
 
 
-def test_pacemaker_starts_a_half_reverted_guest_paused(site):
-    active = ends(site)[0]
-    record = json.dumps({"format": 1, "operation": "rollback", "since": 1, "snapshot": "warm"})
-    active.sh(f"richtfest guest start {GUEST}; richtfest guest snapshot {GUEST} warm\n"
-              f"mkdir -p /var/lib/richtfest/operations; echo '{record}' >/var/lib/richtfest/operations/{GUEST}.json\n"
-              f"virsh destroy {GUEST}\n"
-              f"timeout 300 sh -c 'until virsh domstate {GUEST} | grep paused; do sleep 1; done'")
-    active.sh(f"sleep 20; virsh domstate {GUEST} | grep paused; richtfest guest rollback {GUEST}")
-    active.wait_writing()
-
-
 def test_an_interrupted_restore_follows_the_guest_to_the_other_node(site):
     former, successor = ends(site)
     former.sh(f"richtfest guest shutdown {GUEST}; richtfest backup run {GUEST}")

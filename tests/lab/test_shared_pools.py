@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import time
 
 import pytest
 import yaml
@@ -370,7 +371,7 @@ def test_a_guest_leaves_the_pool_and_returns(shared):
 
 
 @pytest.mark.long
-def test_the_disks_of_a_pool_that_was_forgotten_and_returns_can_be_imported(shared):
+def test_the_disks_of_a_pool_that_was_forgotten_and_returns_are_recovered(shared):
     node = shared.host
     richtfest(node, "backup run box")
     newest = version(shared, 7)
@@ -378,16 +379,11 @@ def test_the_disks_of_a_pool_that_was_forgotten_and_returns_can_be_imported(shar
     node.run("umount", BULK_MOUNT)
     richtfest(node, "pool forget bulk --yes")
     richtfest(node, "apply --node", check=False)
-    assert "pools.md#without-an-owner-record" in refused(node, "richtfest backup restore box")
-    files = [f"{BULK}/old{infix}.qcow2" for infix in ("", ".disk2")]
-    for path in files:
-        node.run("mv", path.replace("/old", "/box"), path)
-    richtfest(node, f"guest import box {' '.join(files)} --discard-newer")
-    node.run("rm", *files)
+    assert "guest recover box" in refused(node, "richtfest backup restore box")
+    recover(node, "box")
     richtfest(node, "apply --node")
     assert_runs_on(shared, node)
     assert shared.disks == newest
-    richtfest(node, "backup confirm box")
     richtfest(node, "backup run box")
 
 
@@ -519,6 +515,32 @@ def test_pacemaker_restarts_the_guest_on_another_member(protected):
     version(protected, 7)
     lose(protected, protected.host)
     assert "failover/box" in problems(protected.host)
+
+
+@pytest.mark.long
+def test_pacemaker_does_not_run_a_half_reverted_guest(protected):
+    def heir():
+        states = {node: state(node) for node in protected.site.members if node is not former}
+        assert "running" not in states.values()
+        return next((node for node, word in states.items() if word == "paused"), None)
+
+    former, saved = protected.host, version(protected, 12)
+    shut_down(protected)
+    richtfest(former, "guest snapshot box cold")
+    richtfest(former, "guest start box")
+    version(protected, 13)
+    former.run("sh", "-ec", STALL_ROLLBACK.replace("box old", "box cold"))
+    wait_for(former.path("/run/stalled").exists, "the rollback of the second disk")
+    former.power_off()
+    wait_for(heir, "the failover", pause=1)
+    time.sleep(10)  # any guest is paused while it starts
+    successor = heir()
+    protected.site.power_on(former)
+    protected.site.sync()
+    richtfest(successor, "guest rollback box")
+    richtfest(successor, "guest start box")
+    protected.disks = saved
+    await_protection(protected)
 
 
 @pytest.mark.long

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* On libvirt's mock. */
+#include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/snapshot.h"
 #include "tests/unit/postinstall/fixture.h"
 
