@@ -92,7 +92,7 @@ def walk(model, seed, count, shrink_seconds, weights=WEIGHTS):
             else:
                 steps.pop()
         except FAILURES as failure:
-            print(f"{steps[-1]} failed: {failure}", flush=True)
+            print(f"{steps[-1]} failed: {failure}", getattr(failure, "output", None) or "", sep="\n", flush=True)
             found = shortest(steps, lambda rest: fails_again(model, rest), shrink_seconds)
             raise AssertionError(f"seed {seed} fails after {len(steps)} steps; the shortest sequence found is "
                                  f"RF_MODEL_STEPS='{' '.join(found)}'") from failure

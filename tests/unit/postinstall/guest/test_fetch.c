@@ -170,7 +170,7 @@ static void nothing_is_fetched_for_a_guest_that_lost_its_disk(void **state)
     fixture_write(&desk.fixture, RF_STATE_GUESTS "/web/settled.json", "{}", 0600);
     assert_int_equal(probe(&desk), RF_PROBE_ERROR);
     assert_int_equal(apply(&desk, &error), -1);
-    assert_error_has(error, "'richtfest guest import web FILE'");
+    assert_error_has(error, "'richtfest guest recover web'");
     assert_int_equal(desk.server.count, 0);
 }
 
