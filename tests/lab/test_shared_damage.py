@@ -4,7 +4,8 @@
 import shutil
 
 import pytest
-from test_shared_pools import protected, protection, shared  # noqa: F401
+from test_shared_ha import protected, protection  # noqa: F401
+from test_shared_pools import shared  # noqa: F401
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.pooled_site import BULK, richtfest

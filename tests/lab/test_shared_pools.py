@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A guest in a shared pool on three container nodes: moves, failovers and high availability."""
+"""A guest in a shared pool on three container nodes: moves and failovers."""
 
 import contextlib
 import fcntl
@@ -7,7 +7,6 @@ import json
 import os
 import re
 import shutil
-import time
 
 import pytest
 import yaml
@@ -461,156 +460,6 @@ def test_no_member_removes_a_pool_that_is_in_use(shared):
     del profile["cluster"]["pools"], profile["guests"][0]["pool"]
     other.path("/root/new.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
     assert "still has the disks of box" in refused(other, "richtfest apply /root/new.yaml")
-
-
-def protection(node):
-    status = json.loads(node.run("sh", "-c", "richtfest status --json 2>/dev/null", check=False).stdout)["guests"]
-    return (status["guests"] + status["elsewhere"])[0].get("ha", {})
-
-
-def await_protection(box):
-    def protected():
-        box.sync()
-        print(verdict := protection(box.host))
-        if verdict.get("reason") == "pending":
-            richtfest(box.host, "apply --node")
-        return verdict.get("protected") and verdict["active"] == box.host.name
-
-    wait_for(protected, "the protection", pause=3)
-    assert_runs_on(box, box.host)
-
-
-def process(box):
-    return box.host.path("/run/libvirt/qemu/box.pid").read_text()
-
-
-@pytest.fixture(scope="module")
-def protected(shared):
-    before = process(shared)
-    shared.site.change_guest(shared.host, ha=True)
-    await_protection(shared)
-    assert process(shared) == before
-    return shared
-
-
-def lose(box, node):
-    """Until the guest runs on another one."""
-    def recovered():
-        for other in box.site.members:
-            richtfest(other, "cluster sync", check=False)
-        box.locate()
-        moving = "move" in box.site.bundle()["guests"]["box"]
-        return box.host is not node and state(box.host) == "running" and not moving
-
-    node.power_off()
-    wait_for(recovered, "the failover", pause=5)
-    heir = box.host
-    box.site.power_on(node)
-    await_protection(box)
-    assert box.host is heir
-
-
-@pytest.mark.long
-def test_pacemaker_restarts_the_guest_on_another_member(protected):
-    version(protected, 7)
-    lose(protected, protected.host)
-    assert "failover/box" in problems(protected.host)
-
-
-@pytest.mark.long
-def test_pacemaker_does_not_run_a_half_reverted_guest(protected):
-    def heir():
-        states = {node: state(node) for node in protected.site.members if node is not former}
-        assert "running" not in states.values()
-        return next((node for node, word in states.items() if word == "paused"), None)
-
-    former, saved = protected.host, version(protected, 12)
-    shut_down(protected)
-    richtfest(former, "guest snapshot box cold")
-    richtfest(former, "guest start box")
-    version(protected, 13)
-    former.run("sh", "-ec", STALL_ROLLBACK.replace("box old", "box cold"))
-    wait_for(former.path("/run/stalled").exists, "the rollback of the second disk")
-    former.power_off()
-    wait_for(heir, "the failover", pause=1)
-    time.sleep(10)  # any guest is paused while it starts
-    successor = heir()
-    protected.site.power_on(former)
-    protected.site.sync()
-    richtfest(successor, "guest rollback box")
-    richtfest(successor, "guest start box")
-    protected.disks = saved
-    await_protection(protected)
-
-
-@pytest.mark.long
-def test_a_protected_guest_moves(protected):
-    for options in ("", "--offline"):
-        move(protected, options)
-        before = process(protected)
-        await_protection(protected)
-        assert process(protected) == before
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("lost", [0, 1])
-def test_the_survivor_ends_a_move(protected, lost):
-    nodes = protected.host, protected.others[0]
-    kill_move(protected, nodes[1], "release:after")
-    lose(protected, nodes[lost])
-
-
-@pytest.mark.long
-def test_a_guest_is_unprotected_while_no_other_member_can_write(protected):
-    for mode, reason in (("ro", "pool-unreachable"), ("rw", None)):
-        for node in protected.others:
-            node.run("mount", "-o", f"remount,bind,{mode}", BULK.removesuffix("/images"))
-        assert protection(protected.host).get("reason") == reason
-
-
-@pytest.mark.long
-def test_a_guest_is_unprotected_while_no_other_member_reaches_its_pool(protected):
-    for node, reason in zip(protected.others, (None, "pool-unreachable"), strict=True):
-        node.run("umount", BULK.removesuffix("/images"))
-        assert protection(protected.host).get("reason") == reason
-    for node in protected.others:
-        richtfest(node, "apply --node")
-    await_protection(protected)
-
-
-@pytest.mark.long
-def test_a_local_or_missing_disk_ends_the_protection(protected):
-    host, other, image = protected.host, protected.others[0], protected.site.export / "images/box.disk2.qcow2"
-    host.run("truncate", "--size=1M", "/root/extra")
-    host.virsh("attach-disk", "box", "/root/extra", "vdz", "--config")
-    assert "/root/extra" in protection(other)["detail"]
-    host.virsh("detach-disk", "box", "vdz", "--config")
-    away = image.rename(protected.site.export / "away")
-    assert image.name in protection(other)["detail"]
-    away.rename(image)
-    await_protection(protected)
-
-
-@pytest.mark.long
-def test_a_protected_guest_is_restored_and_gets_another_disk(protected):
-    saved = version(protected, 8)
-    shut_down(protected)
-    richtfest(protected.host, "backup run box")
-    version(protected, 9)
-    richtfest(protected.host, "backup restore box")
-    protected.replaced(saved)
-    await_protection(protected)
-    protected.site.change_guest(protected.host, data_disks=[{"size": "1 GiB"}] * 2)
-    lose(protected, protected.host)
-    assert f"{BULK}/box.disk3.qcow2" in protected.host.virsh("domblklist", "box")
-
-
-@pytest.mark.long
-def test_without_ha_the_guest_stays_in_its_pool(protected):
-    await_boot(protected)
-    protected.site.change_guest(protected.host, ha=False)
-    assert_runs_on(protected, protected.host)
-    assert "ha" not in protected.site.bundle()["guests"]["box"]
 
 
 @pytest.mark.long
