@@ -137,9 +137,12 @@ static int release(struct rf_recovery *recovery, rf_error **err)
         json_pack("{s:{s:{s:s,s:n}}}", "guests", recovery->name, "node", cluster->self->id, "move");
     rf_autofree char *kept = NULL;
     const bool recorded = rf_cluster_entry(cluster, recovery->name).recorded;
+    /* Putting nothing aside would still withdraw the owner record, which lists the chosen disks. */
+    const bool clears =
+        rf_candidate_kind(candidate_of(recovery->choice)) != RF_DATA_SHARED || has_any_disk(recovery->guest);
     if ((recorded && rf_cluster_update(cluster, recovery->env->runner,
                                        &(struct rf_cluster_update){.patch = patch, .expect = expect}, err) < 0) ||
-        rf_guest_put_disk_away(recovery->guest, NULL, &kept, err) < 0)
+        (clears && rf_guest_put_disk_away(recovery->guest, NULL, &kept, err) < 0))
         return -1;
     note_kept(recovery->env, kept);
     return 0;
