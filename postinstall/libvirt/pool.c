@@ -122,7 +122,7 @@ int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
         return rf_guest_require_here(guest, err);
     return rf_fail(err, RF_FAILED,
                    "the disk of %s is missing (%s) and is not recreated automatically because the guest was in use; "
-                   "run 'richtfest guest recover %s', or start over with an empty disk ('richtfest guest delete %s "
-                   "--with-its-disk', then 'richtfest apply --node')%s",
+                   "put the file back, run 'richtfest guest recover %s', or start over with an empty disk "
+                   "('richtfest guest delete %s --with-its-disk', then 'richtfest apply --node')%s",
                    name, disks.items[0].path, name, name, rf_disk_loss_advice(guest));
 }
