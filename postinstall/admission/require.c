@@ -120,8 +120,8 @@ static int room_to_keep(const struct rf_node_guest *guest, rf_error **err)
     for (size_t i = 0; i < disks.count; i++)
         if (rf_exists(disks.items[i].image) && rf_pool_is_full(guest->node, disks.items[i].pool))
             return rf_fail(err, RF_BAD_MACHINE,
-                           "pool %s is full, so the present disks of %s cannot be kept there; free up space, or first "
-                           "move them with 'richtfest guest recover %s'",
+                           "pool %s is full, so the present disks of %s cannot be kept there; free up space there (if "
+                           "the disks are intact, 'richtfest guest recover %s' can move them instead)",
                            disks.items[i].pool, name, name);
     return 0;
 }
