@@ -24,7 +24,7 @@ def change_a_trial(node, office, existing, *command):
     try:
         assert node.guest("crm")["trial"]
         # As a unit: a shutdown can leave nsenter stopped, and its unreaped child then blocks the reboot.
-        node.run("systemd-run", "--collect", *RELAY, f"{address}:8000")
+        node.run("systemd-run", "--collect", "--unit=trial-relay", *RELAY, f"{address}:8000")
         # Refused logins would lock the account in the CRM, so its controller has to answer first.
         wait_for(lambda: not node.run("ip", "netns", "exec", "crm.trial", "bash", "-c",
                                       f":</dev/tcp/{node.guest('dc1')['address']}/636", check=False).returncode,
@@ -35,5 +35,6 @@ def change_a_trial(node, office, existing, *command):
             trial.delete("party.party", found)
             trial.create("party.party", name="Trial GmbH")
     finally:
+        node.run("systemctl", "stop", "trial-relay", check=False)  # it would keep the namespace and the port
         node.succeed("guest", "delete", "crm.trial", "--with-its-disk")
     assert {existing, "Trial GmbH"} & set(office.parties("bernd")) == {existing}

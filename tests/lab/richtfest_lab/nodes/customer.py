@@ -129,6 +129,8 @@ def customer_node(folder: pathlib.Path, program: str, guests: Iterable[str], mor
         node.stored("/etc/systemd/system/richtfest-backup.timer.d/often.conf").write_text(TIMER)
         # Every `apply` tests the logins. Their repetition would fail whenever a chapter has stopped the controller.
         node.at_boot("logins", "systemctl --quiet mask richtfest-logins.timer")
+        # On a Sunday morning, the weekly run would reconfigure a guest in the middle of a chapter.
+        node.at_boot("weekly", "systemctl --quiet mask richtfest-apply.timer")
         node.start()
         try:
             yield node
