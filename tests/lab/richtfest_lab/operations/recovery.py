@@ -7,6 +7,7 @@ import subprocess
 import time
 
 from richtfest_lab.benches.container import wait_for
+from richtfest_lab.guests import counter
 from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest, state
 from richtfest_lab.operations.commands import await_boot
@@ -83,16 +84,19 @@ class Emergencies(Data):
         return True
 
     def full_pool(self, random):
-        """After a snapshot, the guest's next write needs space."""
+        """After a snapshot, the guest's next write needs space. It pauses, unless XFS has preallocated that."""
         if not self.has_own_xfs():
             return False
         self.stop(random)
         richtfest(self.host, "guest move box --pool bulk")
         self.command("snapshot", random)
         fill(self.host)
+        log = self.host.path("/var/log/libvirt/qemu/box-console.log")
+        written = len(counter.acknowledged(log))
         try:
             self.host.run("richtfest", "guest", "start", "box", check=False)
-            wait_for(lambda: state(self.host) == "paused", "the failed write", 60, 0.2)
+            wait_for(lambda: state(self.host) == "paused" or len(counter.acknowledged(log)) > written,
+                     "the guest's first write", 60, 0.2)
             self.run_recovery(self.host, random.choice(["box", "box --pool main"]), random, ["move", "start"])
         finally:
             self.host.run("rm", f"{BULK_MOUNT}/filler", f"{BULK_MOUNT}/rest")
