@@ -13,7 +13,7 @@
 #include "postinstall/health/login_look.h"
 #include "postinstall/health/outage.h"
 #include "postinstall/libvirt/cdrom.h"
-#include "postinstall/libvirt/export_pause.h"
+#include "postinstall/libvirt/storage/export_pause.h"
 #include "postinstall/model/record.h"
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/protected.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/libvirt/export_pause.h"
+#include "postinstall/libvirt/storage/export_pause.h"
 
 #include "base/core/file.h"
 #include "base/core/listing.h"
