@@ -35,6 +35,7 @@ static const struct {
     {"access.cockpit", " from rate_limit totp "},
     {"guests", " name recipe cores memory disk data_disks settings directory address reach bridge vlan lan weight io "
                "node backup ha "},
+    {"guests.backup", " "},
     {"guests.data_disks", " size "},
     {"guests.lan", " address gateway open "},
     {"guests.io", " iops bandwidth "},
@@ -67,13 +68,9 @@ static rf_node *find_given(rf_node *root, const struct section *section)
 
 static void drop(rf_node *map, const char *key)
 {
-    rf_node *child = child_of(map, key);
-    if (!child)
-        return;
-    rf_autonode rf_node *dropped = rf_alloc(sizeof(*dropped));
-    *dropped = *child;
-    map->count--;
-    memmove(child, child + 1, (map->count - (size_t)(child - map->children)) * sizeof(*child));
+    const rf_node *child = child_of(map, key);
+    if (child)
+        rf_node_remove(map, child);
 }
 
 static rf_node *add_map(rf_node *map, const char *key)
@@ -224,23 +221,11 @@ char *rf_section_set(const char *profile, const char *name, const char *section)
     return rf_yaml_emit(to);
 }
 
-static bool same_node(const rf_node *left, const rf_node *right)
-{
-    if (!right || left->kind != right->kind || left->count != right->count)
-        return false;
-    for (size_t i = 0; i < left->count; i++) {
-        const rf_node *child = &left->children[i];
-        if (!same_node(child, child->key ? rf_node_child(right, child->key) : &right->children[i]))
-            return false;
-    }
-    return left->kind != RF_NODE_TEXT || strcmp(left->text, right->text) == 0;
-}
-
 bool rf_section_equal(const char *name, const char *left, const char *right)
 {
     rf_autonode rf_node *first = read_map(left), *second = read_map(right);
     const rf_node *a = child_of(first, name), *b = child_of(second, name);
-    return a && a->count ? same_node(a, b) : !b || !b->count;
+    return a && a->count ? rf_node_same(a, b) : !b || !b->count;
 }
 
 bool rf_section_is_local(const char *section)

@@ -2,6 +2,8 @@
 /* The tree of a YAML document: looking up and freeing. */
 #include "profiles/yaml/node.h"
 
+#include "base/core/memory.h"
+
 #include <string.h>
 
 bool rf_node_empty(const rf_node *node)
@@ -26,15 +28,29 @@ const rf_node *rf_node_child(const rf_node *map, const char *key)
     return child_named(map, key, strlen(key));
 }
 
+const rf_node *rf_node_entry(const rf_node *list, const char *selector)
+{
+    if (list->kind != RF_NODE_LIST)
+        return NULL;
+    if (*selector && !selector[strspn(selector, "0123456789")]) {
+        const unsigned long index = strtoul(selector, NULL, 10);
+        return index < list->count ? &list->children[index] : NULL;
+    }
+    for (const rf_node *entry = list->children; entry && entry < list->children + list->count; entry++)
+        if (rf_same((rf_node_child(entry, "name") ?: rf_node_child(entry, "id") ?: entry)->text, selector))
+            return entry;
+    return NULL;
+}
+
 /* One part of a path, "memory" or "[1]"; *path is moved behind it and its separator. */
 static const rf_node *step_down(const rf_node *node, const char **path)
 {
     const char *part = *path;
     if (*part == '[') {
-        char *end = NULL;
-        unsigned long index = strtoul(part + 1, &end, 10);
+        rf_autofree char *selector = rf_format("%.*s", (int)strcspn(part + 1, "]"), part + 1);
+        const char *end = part + 1 + strlen(selector);
         *path = end + strspn(end, "].");
-        return node->kind == RF_NODE_LIST && index < node->count ? &node->children[index] : NULL;
+        return rf_node_entry(node, selector);
     }
     size_t length = strcspn(part, ".[");
     *path = part + length + (part[length] == '.');
@@ -50,6 +66,27 @@ static const rf_node *find(const rf_node *root, const char *path, bool *ret_exac
         node = below;
     *ret_exact = below != NULL;
     return node;
+}
+
+const rf_node *rf_node_find(const rf_node *root, const char *path)
+{
+    bool exact;
+    const rf_node *node = find(root, path, &exact);
+    return exact ? node : NULL;
+}
+
+bool rf_node_same(const rf_node *left, const rf_node *right)
+{
+    if (!left || !right || left->kind != right->kind || left->count != right->count)
+        return left == right;
+    for (size_t i = 0; i < left->count; i++) {
+        const rf_node *child = &left->children[i], *other = &right->children[i];
+        if (!rf_node_same(child,
+                          !child->key || rf_same(child->key, other->key) ? other : rf_node_child(right, child->key)))
+            return false;
+    }
+    return left->kind != RF_NODE_TEXT ||
+           (rf_same(left->text, right->text) && rf_node_empty(left) == rf_node_empty(right));
 }
 
 static void locate(const rf_node *node, bool key, unsigned *ret_line, unsigned *ret_column)
@@ -87,4 +124,28 @@ void rf_node_free(rf_node *node)
         return;
     clear(node);
     free(node);
+}
+
+rf_node *rf_node_add(rf_node *parent, const char *key)
+{
+    rf_node *child = rf_array_add(&parent->children, &parent->count, sizeof(*child));
+    *child = (rf_node){.key = rf_strdup(key), .text = rf_strdup(""), .plain = true};
+    return child;
+}
+
+void rf_node_assign(rf_node *to, const rf_node *from)
+{
+    rf_node copy = {.kind = from->kind, .text = rf_strdup(from->text), .plain = from->plain};
+    copy.key = RF_STEAL(to->key);
+    for (size_t i = 0; i < from->count; i++)
+        rf_node_assign(rf_node_add(&copy, from->children[i].key), &from->children[i]);
+    clear(to);
+    *to = copy;
+}
+
+void rf_node_remove(rf_node *parent, const rf_node *child)
+{
+    const size_t index = (size_t)(child - parent->children);
+    clear(&parent->children[index]);
+    memmove(&parent->children[index], child + 1, (--parent->count - index) * sizeof(*child));
 }

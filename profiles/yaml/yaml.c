@@ -84,6 +84,12 @@ static int complain_length(struct reader *reader, yaml_mark_t mark, unsigned dep
     return -1;
 }
 
+static void set_end(rf_node *node, yaml_mark_t mark)
+{
+    node->end_line = (unsigned)mark.line + 1;
+    node->end_column = (unsigned)mark.column + 1;
+}
+
 /* A key and its value. */
 static int read_pair(struct reader *reader, const yaml_event_t *key, unsigned depth, rf_node *child)
 {
@@ -120,6 +126,8 @@ static int read_children(struct reader *reader, unsigned depth, rf_node *node)
         autoevent yaml_event_t event = {0};
         if (next_event(reader, &event))
             return -1;
+        if (node->flow)
+            set_end(node, event.end_mark);
         if (event.type == YAML_SEQUENCE_END_EVENT || event.type == YAML_MAPPING_END_EVENT)
             return merged ? merge(reader, depth, node, merged) : 0;
         if (node->count == RF_YAML_CHILDREN_MAX)
@@ -133,6 +141,8 @@ static int read_children(struct reader *reader, unsigned depth, rf_node *node)
             child = merged = rf_alloc(sizeof(*merged));
         if ((node->kind == RF_NODE_LIST ? read_value : read_pair)(reader, &event, depth + 1, child))
             return -1;
+        node->end_line = child->end_line;
+        node->end_column = child->end_column;
     }
 }
 
@@ -140,7 +150,10 @@ static int read_value(struct reader *reader, const yaml_event_t *event, unsigned
 {
     node->line = (unsigned)event->start_mark.line + 1;
     node->column = (unsigned)event->start_mark.column + 1;
-    if (event->type == YAML_ALIAS_EVENT) {
+    node->alias = event->type == YAML_ALIAS_EVENT;
+    node->anchored = properties_of(event).anchor != NULL;
+    set_end(node, event->end_mark);
+    if (node->alias) {
         rf_autofree char *wrong =
             rf_anchors_expand(&reader->anchors, (const char *)event->data.alias.anchor, depth, node);
         return wrong ? complain(reader, event->start_mark, wrong) : 0;
@@ -151,6 +164,8 @@ static int read_value(struct reader *reader, const yaml_event_t *event, unsigned
         node->plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
     } else {
         node->kind = event->type == YAML_SEQUENCE_START_EVENT ? RF_NODE_LIST : RF_NODE_MAP;
+        node->flow = node->kind == RF_NODE_LIST ? event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE
+                                                : event->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE;
         if (depth >= RF_YAML_DEPTH_MAX)
             return complain(reader, event->start_mark, "lists and mappings are nested too deeply");
         if (read_children(reader, depth, node))

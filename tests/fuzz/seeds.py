@@ -25,6 +25,14 @@ def profile():
     return [*samples, texts[0].encode("utf-16"), *(text.encode() for text in texts if len(text) < 4096)]
 
 
+def edit():
+    words = [b"guests[0].memory=4 GB", b"guests+={name: a, open: [x]}", b"guests[0]=", b"node.admins[0].ssh_keys-=k",
+             b'a.b="x\\ny\\n"', b"storage=", b"node.id='a'"]
+    texts = [b"node:\n  id: &a n # c\n  admins:\n  - {name: *a, ssh_keys: [k,\n l]}\nguests:\n  - name: |\n      a\n",
+             b"storage: &s {a: 1}\r\nguests:\r\n  # c\r\na:\r\n  <<: *s", *files("profiles/examples/single.yaml")]
+    return [word + b"\n" + text for word in words for text in texts]
+
+
 def machine():
     return [json.dumps(json.loads(sample), separators=(",", ":")).encode() for sample in files("tests/machines/*.json")]
 
