@@ -30,6 +30,7 @@
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/drift.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/tuning.h"
@@ -44,6 +45,7 @@
 #include "postinstall/node/facts.h"
 #include "postinstall/office/profile_users.h"
 #include "postinstall/operations/pool_move.h"
+#include "postinstall/operations/power.h"
 #include "postinstall/operations/restore.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/secrets/secret.h"
@@ -76,11 +78,12 @@ static struct guest_view view_of(const struct rf_node_guest *guest, const json_t
     char wanted[RF_SHA256_HEX], description[RF_SHA256_HEX];
     rf_domain_digest(guest, wanted);
     rf_configure_digest(guest, description);
+    rf_autojson json_t *drift = rf_json_true(facts, "unattended") ? NULL : rf_guest_drift(guest, known);
     return (struct guest_view){
         .made = rf_json_integer(known, "disk", 0) > 0,
         .disk = (uint64_t)rf_json_integer(known, "disk", 0) >= guest->disk,
         .settled = rf_json_true(known, "settled"),
-        .defined = digest && strcmp(digest, wanted) == 0,
+        .defined = digest && strcmp(digest, wanted) == 0 && !drift,
         .tuned = strcmp(tuning ? tuning : "", wanted_tuning) == 0,
         .bridge = bridge_known(guest, facts),
         .devices = json_object_get(known, "devices"),
@@ -97,7 +100,7 @@ static void add_guard(struct rf_step *step)
     static const struct rf_step_ops *const changing[] = {&rf_step_disk,       &rf_step_disk_unless_backed_up,
                                                          &rf_step_data_disks, &rf_step_removed_disks,
                                                          &rf_step_domain,     &rf_step_guest_configure};
-    if (step->ops == &rf_step_start || step->ops == &rf_step_start_early)
+    if (step->ops == &rf_step_start || step->ops == &rf_step_start_early || step->ops == &rf_step_stop)
         step->guard = rf_claim_for_start;
     for (size_t i = 0; i < RF_COUNT(changing); i++)
         if (step->ops == changing[i])
@@ -120,14 +123,21 @@ bool rf_guest_left_off(const struct rf_node_guest *guest, const json_t *facts)
 {
     const json_t *known = json_object_get(json_object_get(facts, "guests"), guest->asked->name);
     return rf_json_true(facts, "unattended") && rf_json_true(known, "settled") && rf_json_true(known, "shut") &&
-           rf_guest_placement(guest) == RF_GUEST_HERE;
+           rf_guest_placement(guest) == RF_GUEST_HERE && guest->asked->state == RF_STATE_RUNNING;
+}
+
+/* A new guest runs until it is provisioned. */
+static bool stays_off(const struct rf_node_guest *guest, const json_t *facts)
+{
+    if (guest->asked->state == RF_STATE_RUNNING)
+        return rf_guest_left_off(guest, facts);
+    return rf_guest_settled(guest) || rf_json_true(json_object_get(facts, "restore"), guest->asked->name);
 }
 
 /* One that is left off has no such step; who can't do without it says so itself. */
 static void wait_for_directory(struct rf_step *step, const struct rf_node_guest *guest, const json_t *facts, bool any)
 {
-    if (!rf_own_controller(guest) || !rf_placement_planned(guest->directory) ||
-        rf_guest_left_off(guest->directory, facts))
+    if (!rf_own_controller(guest) || !rf_placement_planned(guest->directory) || stays_off(guest->directory, facts))
         return;
     rf_autofree char *id = rf_format("health/%s", guest->directory->asked->name);
     rf_step_after(step, id, any);
@@ -402,6 +412,15 @@ static void add_share(rf_plan *plan, const struct rf_node_guest *guest)
         add_step(plan, &rf_step_share, guest, done && rf_sharing_require_together(guest, NULL) == 0, title);
 }
 
+static void add_stop(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts,
+                     const struct guest_view *view)
+{
+    const json_t *known = json_object_get(json_object_get(facts, "guests"), guest->asked->name);
+    const bool off = !known || rf_json_is(known, "state", rf_domain_state_name(VIR_DOMAIN_SHUTOFF));
+    rf_autofree char *title = rf_format("Shut down %s and keep it off", guest->asked->name);
+    add_step(plan, &rf_step_stop, guest, view->settled && off && !rf_json_true(known, "autostart"), title);
+}
+
 void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, rf_plan *plan)
 {
     struct guest_view view = view_of(guest, facts);
@@ -432,10 +451,12 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
     add_making(plan, guest, facts, &view);
     if (starts)
         rf_ha_guest_plan_add(guest, plan);
-    if (!rf_guest_left_off(guest, facts))
+    if (!stays_off(guest, facts))
         add_running(plan, guest, facts, &view);
     if (!live)
         add_share(plan, guest);
+    if (guest->asked->state == RF_STATE_STOPPED)
+        add_stop(plan, guest, facts, &view);
     if (!starts && !live)
         rf_ha_guest_plan_add(guest, plan);
 }

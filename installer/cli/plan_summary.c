@@ -8,6 +8,24 @@
 
 #include <string.h>
 
+static void append_retention(char **text, struct rf_retention keep, enum rf_prune prune)
+{
+    if (prune == RF_PRUNE_NODE)
+        rf_append(text, "; keeps %u daily, %u weekly, %u monthly, %u yearly", keep.daily, keep.weekly, keep.monthly,
+                  keep.yearly);
+    else
+        rf_append(text, "; pruned elsewhere");
+}
+
+static void append_policy(char **text, const rf_profile *profile, const struct rf_guest *guest)
+{
+    const struct rf_backup_policy policy = rf_profile_backup_policy(profile, guest);
+    rf_append(text, " at %s", policy.at);
+    if (rf_interval_seconds(policy.every) < 24 * 3600)
+        rf_append(text, " and every %s", policy.every);
+    append_retention(text, policy.keep, profile->backup.prune);
+}
+
 static void append_guests(char **text, const rf_profile *profile)
 {
     for (const struct rf_guest *guest = profile->guests; guest < profile->guests + profile->guests_count; guest++) {
@@ -16,17 +34,14 @@ static void append_guests(char **text, const rf_profile *profile)
             rf_append(text, ", created on %s", guest->node);
         if (guest->replicate.to)
             rf_append(text, ", replicated to %s", guest->replicate.to);
+        if (guest->state == RF_STATE_STOPPED)
+            rf_append(text, ", stopped");
+        if (profile->backup.repository && rf_guest_has_backup_policy(guest)) {
+            rf_append(text, ", backed up");
+            append_policy(text, profile, guest);
+        }
         rf_append(text, "%s\n", profile->backup.repository && !guest->backup ? ", not backed up" : "");
     }
-}
-
-static void append_retention(char **text, const rf_profile *profile, enum rf_prune prune)
-{
-    if (prune == RF_PRUNE_NODE)
-        rf_append(text, "; keeps %u daily, %u weekly, %u monthly, %u yearly", profile->backup.keep.daily,
-                  profile->backup.keep.weekly, profile->backup.keep.monthly, profile->backup.keep.yearly);
-    else
-        rf_append(text, "; pruned elsewhere");
 }
 
 static void append_backup(char **text, const rf_profile *profile)
@@ -36,15 +51,12 @@ static void append_backup(char **text, const rf_profile *profile)
         rf_append(text, "%s\n", profile->backup.read_only ? ", read-only" : "");
         return;
     }
-    rf_append(text, " at %s", profile->backup.at);
-    if (rf_interval_seconds(profile->backup.every) < 24 * 3600)
-        rf_append(text, " and every %s", profile->backup.every);
-    append_retention(text, profile, profile->backup.prune);
+    append_policy(text, profile, NULL);
     rf_append(text, "; %s restore tests\n", profile->backup.test == RF_TEST_NEVER ? "no" : "with");
     if (!profile->backup.copy.repository)
         return;
     rf_append(text, "Backups are copied to %s", profile->backup.copy.repository);
-    append_retention(text, profile, profile->backup.copy.prune);
+    append_retention(text, profile->backup.keep, profile->backup.copy.prune);
     rf_append(text, "\n");
 }
 

@@ -214,13 +214,30 @@ static json_t *vpn_facts(const rf_node_model *model)
     return json_pack("{s:s,s:i,s:o}", "endpoint", endpoint, "port", (int)profile->access.vpn.port, "peers", peers);
 }
 
-static json_t *retention_facts(const rf_profile *profile, enum rf_prune prune)
+static json_t *retention_facts(struct rf_retention keep, enum rf_prune prune)
 {
     if (prune != RF_PRUNE_NODE)
         return json_null();
-    return json_pack("{s:i,s:i,s:i,s:i}", "daily", (int)profile->backup.keep.daily, "weekly",
-                     (int)profile->backup.keep.weekly, "monthly", (int)profile->backup.keep.monthly, "yearly",
-                     (int)profile->backup.keep.yearly);
+    return json_pack("{s:i,s:i,s:i,s:i}", "daily", (int)keep.daily, "weekly", (int)keep.weekly, "monthly",
+                     (int)keep.monthly, "yearly", (int)keep.yearly);
+}
+
+/* NULL if all guests follow the `backup` section. */
+static json_t *guest_backup_facts(const rf_profile *profile)
+{
+    rf_autojson json_t *list = json_array();
+    for (const struct rf_guest *guest = profile->guests; guest && guest < profile->guests + profile->guests_count;
+         guest++) {
+        const struct rf_backup_policy policy = rf_profile_backup_policy(profile, guest);
+        const bool prunes = profile->backup.prune == RF_PRUNE_NODE ||
+                            (profile->backup.copy.repository && profile->backup.copy.prune == RF_PRUNE_NODE);
+        if (rf_guest_has_backup_policy(guest))
+            json_array_append_new(list,
+                                  json_pack("{s:s,s:s,s:i,s:o}", "name", guest->name, "at", policy.at, "every_hours",
+                                            (int)rf_interval_seconds(policy.every) / 3600, "keep",
+                                            retention_facts(policy.keep, prunes ? RF_PRUNE_NODE : RF_PRUNE_ELSEWHERE)));
+    }
+    return json_array_size(list) ? RF_STEAL(list) : NULL;
 }
 
 /* The schema refuses a repository with credentials. */
@@ -229,10 +246,12 @@ static json_t *backup_facts(const rf_profile *profile)
     if (!profile->backup.repository)
         return json_null();
     const char *copy = profile->backup.copy.repository;
-    return json_pack("{s:s,s:s,s:o,s:i,s:i,s:s*,s:o*}", "repository", profile->backup.repository, "at",
-                     profile->backup.at, "keep", retention_facts(profile, profile->backup.prune), "test_days",
-                     (int)profile->backup.test, "every_hours", (int)rf_interval_seconds(profile->backup.every) / 3600,
-                     "copy", copy, "copy_keep", copy ? retention_facts(profile, profile->backup.copy.prune) : NULL);
+    return json_pack("{s:s,s:s,s:o,s:i,s:i,s:s*,s:o*,s:o*}", "repository", profile->backup.repository, "at",
+                     profile->backup.at, "keep", retention_facts(profile->backup.keep, profile->backup.prune),
+                     "test_days", (int)profile->backup.test, "every_hours",
+                     (int)rf_interval_seconds(profile->backup.every) / 3600, "copy", copy, "copy_keep",
+                     copy ? retention_facts(profile->backup.keep, profile->backup.copy.prune) : NULL, "guests",
+                     guest_backup_facts(profile));
 }
 
 /* How the office's PCs reach the domain controller; null if they cannot, or if the domain existed before. */

@@ -21,6 +21,25 @@ static void backup_copy(struct rf_html *html, const json_t *backup)
                         "Die Aufbewahrungsdauer der Kopien legt der dortige Server fest.");
 }
 
+static void backup_retention(struct rf_html *html, const json_t *keep)
+{
+    rf_html_element(html, "p", keep,
+                    "Backups kept: {daily} daily, {weekly} weekly, {monthly} monthly, {yearly} yearly.",
+                    "Aufbewahrte Sicherungen: {daily} tägliche, {weekly} wöchentliche, {monthly} monatliche, "
+                    "{yearly} jährliche.");
+}
+
+static void guest_schedules(struct rf_html *html, const json_t *guests)
+{
+    for (size_t i = 0; i < json_array_size(guests); i++) {
+        const json_t *guest = json_array_get(guests, i), *keep = json_object_get(guest, "keep");
+        rf_html_element(html, "p", guest, "`{name}` has its own schedule: at {at}, and then every {every_hours} h.",
+                        "`{name}` hat einen eigenen Zeitplan: um {at} Uhr, danach alle {every_hours} Std.");
+        if (json_is_object(keep))
+            backup_retention(html, keep);
+    }
+}
+
 static void backup_schedule(struct rf_html *html, const json_t *backup)
 {
     const json_t *keep = json_object_get(backup, "keep");
@@ -30,14 +49,12 @@ static void backup_schedule(struct rf_html *html, const json_t *backup)
         rf_html_element(html, "p", backup, "Hours between further backups: {every_hours}.",
                         "Stunden zwischen weiteren Sicherungen: {every_hours}.");
     if (json_is_object(keep))
-        rf_html_element(html, "p", keep,
-                        "Backups kept: {daily} daily, {weekly} weekly, {monthly} monthly, {yearly} yearly.",
-                        "Aufbewahrte Sicherungen: {daily} tägliche, {weekly} wöchentliche, {monthly} monatliche, "
-                        "{yearly} jährliche.");
+        backup_retention(html, keep);
     else
         rf_html_element(html, "p", NULL, "The backup server decides how long backups are kept.",
                         "Die Aufbewahrungsdauer legt der Sicherungsserver fest.");
     backup_copy(html, backup);
+    guest_schedules(html, json_object_get(backup, "guests"));
     if (rf_json_integer(backup, "test_days", 0))
         rf_html_element(html, "p", backup, "Days between automatic restore tests: {test_days}.",
                         "Tage zwischen automatischen Wiederherstellungstests: {test_days}.");

@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "installer/engine/encryption.h"
 #include "installer/status/last_run.h"
+#include "postinstall/libvirt/drift.h"
 #include "postinstall/update/record.h"
 #include "raid/disk/arrays.h"
 
@@ -147,7 +148,7 @@ CHECK(guests_unknown)
 
 CHECK(guest_unhealthy)
 {
-    if (!rf_json_false(item, "healthy") || rf_json_true(item, "stale"))
+    if (!rf_json_false(item, "healthy") || rf_json_true(item, "stale") || rf_json_true(item, "stopped"))
         return;
     if (rf_json_string(item, "outage")) {
         finding->message = rf_format("guest %s", rf_json_field(item, "outage"));
@@ -161,10 +162,21 @@ CHECK(guest_unhealthy)
 CHECK(guest_unchecked)
 {
     finding->delay = STALE_SECONDS;
-    if (rf_json_true(item, "stale"))
+    if (rf_json_true(item, "stale") && !rf_json_true(item, "stopped"))
         finding->message = rf_format("guest %s has had no recent check; run 'sudo richtfest status', and see "
                                      "'journalctl -u richtfest-watch -u richtfest-logins'",
                                      rf_json_field(item, "name"));
+}
+
+CHECK(guest_drifted)
+{
+    const char *name = rf_json_field(item, "name");
+    rf_autofree char *words = rf_drift_arguments(json_object_get(item, "drift"));
+    finding->delay = TRANSITION_SECONDS; /* a stopped guest may still be shutting down */
+    if (words)
+        finding->message = rf_format("guest %s was changed outside the profile; keep that with 'sudo richtfest guest "
+                                     "set %s %s', or undo it with 'sudo richtfest apply --node'",
+                                     name, name, words);
 }
 
 CHECK(certificate_overdue)
@@ -187,7 +199,8 @@ CHECK(guest_unprotected)
     static const char *const starting[] = {"not-running", "standby-not-ready", NULL};
     static const char *const off[] = {"not-running", "no-current-replica", NULL}, *const resync[] = {"resync", NULL};
     const json_t *verdict = json_object_get(item, "ha");
-    if (!rf_json_false(verdict, "protected") || rf_json_is(verdict, "reason", "stopped"))
+    if (!rf_json_false(verdict, "protected") || rf_json_is(verdict, "reason", "stopped") ||
+        rf_json_true(item, "stopped"))
         return;
     finding->delay = has_reason(verdict, planned)    ? TRANSITION_SECONDS
                      : has_reason(verdict, starting) ? CONFIRM_SECONDS
@@ -322,6 +335,7 @@ const struct rf_check rf_checks[] = {
     {"guests", "watch", NULL, guests_unknown, .fails = false},
     {"watch/*", GUESTS, guest_unhealthy, .fails = true, .summary = "guest *"},
     {"watch/*/stale", GUESTS, guest_unchecked, .fails = true, .event = true},
+    {"watch/*/drift", GUESTS, guest_drifted, .fails = false},
     {"watch/*/certificate", GUESTS, certificate_overdue, .fails = false},
     {"guest/*/", GUESTS, .list = "condition.problems", .summary = "guest *", .event = true},
     {"ha/*", GUESTS, guest_unprotected, .event = true},

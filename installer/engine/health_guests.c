@@ -8,6 +8,7 @@
 #include "postinstall/health/outage.h"
 #include "postinstall/health/probe_cache.h"
 #include "postinstall/health/status_ask.h"
+#include "postinstall/libvirt/drift.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/network/proxy.h"
@@ -61,7 +62,11 @@ static json_t *guest_json(const struct rf_node_guest *guest, bool watched, time_
     time_t from, until;
     if (rf_certificate_validity(certificate, &from, &until))
         json_object_set_new(entry, "expires", json_integer(until));
-    if (!rf_guest_is_local(guest))
+    if (rf_guest_stopped(guest) && rf_guest_placement(guest) != RF_GUEST_LOST)
+        json_object_set_new(entry, "stopped", json_true());
+    if (rf_guest_is_local(guest))
+        json_object_update_new(entry, json_pack("{s:o*}", "drift", rf_guest_drift_now(guest)));
+    if (!rf_guest_is_local(guest) || rf_json_true(entry, "stopped"))
         return entry;
     json_object_update_new(entry, json_pack("{s:o*}", "condition", condition_of(guest, now)));
     if (outage)

@@ -75,13 +75,13 @@ bool rf_backup_is_due(const rf_node_model *model, struct rf_job job)
 {
     rf_autojson json_t *record = rf_survey_record(model, job);
     return !json_object_get(record, "running") &&
-           (rf_job_due(model->profile, job.kind, record, time(NULL)) || placement_changed(model, job) ||
+           (rf_job_due(model->profile, job, record, time(NULL)) || placement_changed(model, job) ||
             (job.kind == RF_JOB_COPY && rf_offsite_behind(model)));
 }
 
 bool rf_backup_overdue_changed(const rf_node_model *model, struct rf_job job, time_t now, bool *ret_overdue)
 {
     rf_autojson json_t *record = rf_survey_record(model, job);
-    *ret_overdue = rf_job_overdue(model->profile, job.kind, record, now);
+    *ret_overdue = rf_job_overdue(model->profile, job, record, now);
     return *ret_overdue != rf_json_true(record, "overdue");
 }

@@ -191,11 +191,11 @@ static json_t *guest_json(const rf_profile *profile, const rf_cluster *cluster, 
                         : report                           ? text_of(report, "state")
                         : rf_cluster_member(cluster, host) ? "unknown"
                                                            : "not defined";
-    return json_pack("{s:s,s:s,s:s,s:s,s:s?,s:b,s:O*,s:O*,s:O*}", "name", guest->name, "recipe", guest->recipe, "node",
-                     host, "state", state, "address", rf_json_string(entry, "address"), "healthy",
-                     rf_json_true(report, "healthy"), "ha",
-                     protection_of(answers, report, cluster->self->id, guest->name), "move",
-                     rf_guest_entry_of(entry).move, "waiting", json_object_get(report, "waiting"));
+    return json_pack(
+        "{s:s,s:s,s:s,s:s,s:s?,s:b,s:O*,s:O*,s:O*,s:O*}", "name", guest->name, "recipe", guest->recipe, "node", host,
+        "state", state, "address", rf_json_string(entry, "address"), "healthy", rf_json_true(report, "healthy"), "ha",
+        protection_of(answers, report, cluster->self->id, guest->name), "move", rf_guest_entry_of(entry).move,
+        "waiting", json_object_get(report, "waiting"), "stopped", json_object_get(report, "stopped"));
 }
 
 /* "node n2, guest crm"; NULL if all is well. A node that has yet to join is no fault. */
@@ -211,7 +211,7 @@ static char *unhealthy(const json_t *status)
     }
     json_array_foreach(json_object_get(status, "guests"), index, entry)
     {
-        if (!rf_json_true(entry, "healthy"))
+        if (!rf_json_true(entry, "healthy") && !rf_json_true(entry, "stopped"))
             rf_append(&text, "%sguest %s", text ? ", " : "", text_of(entry, "name"));
     }
     return text;
@@ -263,7 +263,9 @@ static void append_guest(char **text, const json_t *guest)
     const json_t *move = json_object_get(guest, "move"), *waiting = json_object_get(guest, "waiting");
     rf_append(text, "%-12s %-20s %-12s %-15s %s\n", text_of(guest, "name"), text_of(guest, "node"),
               text_of(guest, "state"), text_of(guest, "address"),
-              rf_json_true(guest, "healthy") ? "healthy" : "unhealthy");
+              rf_json_true(guest, "stopped")   ? "stopped"
+              : rf_json_true(guest, "healthy") ? "healthy"
+                                               : "unhealthy");
     rf_protection_append(text, guest);
     if (move)
         rf_append(text, "  moving from %s to %s\n", text_of(move, "from"), text_of(move, "to"));

@@ -97,7 +97,7 @@ static void redact_map(rf_node *map, const struct rf_table *table, const struct 
         const struct rf_field *field = field_named(table, group, node->key);
         if (!field || (field->element && node->kind != RF_NODE_LIST))
             hide(node, secrets);
-        else if (field->type == &rf_type_group)
+        else if (field->type == &rf_type_group || (field->type == &rf_type_switch && node->kind == RF_NODE_MAP))
             redact_map(node, table, field, secrets);
         else if (field->type == &rf_type_free)
             redact_setting(node, NULL, secrets);

@@ -66,7 +66,7 @@ static void add_expired(const struct rf_backup *backup, const struct rf_node_gue
 {
     const struct rf_series series = rf_series_of(backup->model, guest);
     rf_autojson json_t *managed = rf_series_managed(&series, backup->snapshots);
-    rf_autojson json_t *expired = rf_series_expired(series.profile, managed);
+    rf_autojson json_t *expired = rf_series_expired(rf_series_retention(&series), managed);
     json_array_extend(all, expired);
 }
 

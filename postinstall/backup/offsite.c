@@ -123,7 +123,7 @@ static json_t *not_copied(const struct offsite *self, const json_t *snapshots)
 static json_t *wanted(const struct offsite *self, const struct rf_series *series, const json_t *snapshots)
 {
     rf_autojson json_t *copied = rf_series_managed(series, self->snapshots), *absent = not_copied(self, snapshots);
-    return rf_survey_vanished_early(series->profile, series->profile->backup.copy.prune, copied, absent);
+    return rf_survey_vanished_early(rf_series_retention(series), series->profile->backup.copy.prune, copied, absent);
 }
 
 static json_t *select_absent(const struct offsite *self, const struct rf_series *series, const char *job)
@@ -142,7 +142,7 @@ static json_t *select_expired(const struct offsite *self, const struct rf_series
 {
     (void)job;
     rf_autojson json_t *copied = rf_series_managed(series, self->snapshots);
-    return rf_series_expired(series->profile, copied);
+    return rf_series_expired(rf_series_retention(series), copied);
 }
 
 static json_t *select_seen(const struct offsite *self, const struct rf_series *series, const char *job)

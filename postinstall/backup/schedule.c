@@ -77,16 +77,21 @@ void rf_backup_jobs_sort(struct rf_job *jobs, size_t count)
         qsort(jobs, count, sizeof(*jobs), by_urgency);
 }
 
+static struct rf_backup_policy policy_of(const rf_profile *profile, struct rf_job job)
+{
+    return rf_profile_backup_policy(profile, job.guest ? job.guest->asked : NULL);
+}
+
 /* The start of the last `days` periods that begin at `backup.at`. */
-static time_t period_start(const rf_profile *profile, unsigned days, time_t now)
+static time_t period_start(const struct rf_backup_policy *policy, unsigned days, time_t now)
 {
     struct tm today;
     localtime_r(&now, &today);
     const struct tm at = {.tm_year = today.tm_year,
                           .tm_mon = today.tm_mon,
                           .tm_mday = today.tm_mday,
-                          .tm_hour = atoi(profile->backup.at),
-                          .tm_min = atoi(profile->backup.at + sizeof("HH:") - 1),
+                          .tm_hour = atoi(policy->at),
+                          .tm_min = atoi(policy->at + sizeof("HH:") - 1),
                           .tm_isdst = -1};
     struct tm first = at, latest = at;
     first.tm_mday -= (int)days - (mktime(&latest) <= now);
@@ -106,22 +111,24 @@ static bool follows_interval(enum rf_job_kind kind)
 }
 
 /* The intervals of each day start at `backup.at`. The day on which summer time ends gets no extra one. */
-static time_t interval_start(const rf_profile *profile, time_t now)
+static time_t interval_start(const struct rf_backup_policy *policy, time_t now)
 {
-    const time_t today = period_start(profile, 1, now), every = rf_interval_seconds(profile->backup.every);
+    const time_t today = period_start(policy, 1, now), every = rf_interval_seconds(policy->every);
     return every >= DAY ? today : now - (now - today) % every;
 }
 
-bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now)
+bool rf_job_due(const rf_profile *profile, struct rf_job job, const json_t *record, time_t now)
 {
+    const enum rf_job_kind kind = job.kind;
+    const struct rf_backup_policy policy = policy_of(profile, job);
     const unsigned days = kind == RF_JOB_TEST ? profile->backup.test : kind == RF_JOB_CHECK ? CHECK_DAYS : 1;
-    const time_t today = period_start(profile, 1, now), failed = time_of(record, "failure", now);
+    const time_t today = period_start(&policy, 1, now), failed = time_of(record, "failure", now);
     if (time_of(record, "skipped", now) >= today)
         return false;
     if (failed) /* backups are retried hourly, the expensive jobs daily */
         return follows_interval(kind) ? now - failed >= HOUR : failed < today;
     return time_of(record, "success", now) <
-           (follows_interval(kind) ? interval_start(profile, now) : period_start(profile, days, now));
+           (follows_interval(kind) ? interval_start(&policy, now) : period_start(&policy, days, now));
 }
 
 time_t rf_job_waiting(const json_t *record, time_t now)
@@ -130,13 +137,13 @@ time_t rf_job_waiting(const json_t *record, time_t now)
     return now - (succeeded ? succeeded : rf_json_integer(record, "since", now));
 }
 
-unsigned rf_backup_overdue_hours(const rf_profile *profile)
+unsigned rf_backup_overdue_hours(const rf_profile *profile, struct rf_job job)
 {
-    const unsigned hours = rf_interval_seconds(profile->backup.every) / HOUR;
+    const unsigned hours = rf_interval_seconds(policy_of(profile, job).every) / HOUR;
     return hours + (hours / 2 > GRACE_HOURS ? hours / 2 : GRACE_HOURS);
 }
 
-bool rf_job_overdue(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now)
+bool rf_job_overdue(const rf_profile *profile, struct rf_job job, const json_t *record, time_t now)
 {
-    return follows_interval(kind) && rf_job_waiting(record, now) > rf_backup_overdue_hours(profile) * HOUR;
+    return follows_interval(job.kind) && rf_job_waiting(record, now) > rf_backup_overdue_hours(profile, job) * HOUR;
 }

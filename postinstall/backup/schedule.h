@@ -22,10 +22,10 @@ void rf_backup_jobs_sort(struct rf_job *jobs, size_t count);
 time_t rf_job_waiting(const json_t *record, time_t now);
 
 /* Whether a job with this record should run now. Uses the local time zone. */
-bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now);
+bool rf_job_due(const rf_profile *profile, struct rf_job job, const json_t *record, time_t now);
 
-/* `backup.every` plus half of it, or plus two hours if that is more. */
-unsigned rf_backup_overdue_hours(const rf_profile *profile);
+/* The job's `backup.every` plus half of it, or plus two hours if that is more. */
+unsigned rf_backup_overdue_hours(const rf_profile *profile, struct rf_job job);
 
 /* Whether it is a backup or copy without a success for that long. */
-bool rf_job_overdue(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now);
+bool rf_job_overdue(const rf_profile *profile, struct rf_job job, const json_t *record, time_t now);

@@ -350,14 +350,18 @@ static bool ends_history(struct history *history, const json_t *snapshot, time_t
     return last && (!history->end || latest - MAX(history->end, time_of(snapshot)) < FORK_KEPT_SECONDS);
 }
 
+struct rf_retention rf_series_retention(const struct rf_series *series)
+{
+    const char *guest = rf_same(series->key, "guest") ? series->name : NULL;
+    return rf_profile_backup_policy(series->profile, rf_profile_guest(series->profile, guest)).keep;
+}
+
 /* The rules of `restic forget`, which cannot group a lineage with its untagged past and counts future snapshots as
  * periods. A backup taken by hand before a change must outlive the next one of the same day. */
-json_t *rf_series_expired(const rf_profile *profile, const json_t *managed)
+json_t *rf_series_expired(struct rf_retention keep, const json_t *managed)
 {
-    struct rule rules[] = {{"%F", profile->backup.keep.daily, ""},
-                           {"%G-%V", profile->backup.keep.weekly, ""},
-                           {"%Y-%m", profile->backup.keep.monthly, ""},
-                           {"%Y", profile->backup.keep.yearly, ""}};
+    struct rule rules[] = {
+        {"%F", keep.daily, ""}, {"%G-%V", keep.weekly, ""}, {"%Y-%m", keep.monthly, ""}, {"%Y", keep.yearly, ""}};
     const size_t count = json_array_size(managed);
     rf_autofree json_t **sorted = rf_alloc((count + 1) * sizeof(*sorted));
     RF_CLEANUP(histories_clear) struct histories histories = {0};

@@ -65,5 +65,8 @@ char *rf_series_cutoff_text(time_t before);
  * the disk. The caller owns the array. */
 json_t *rf_series_managed(const struct rf_series *series, const json_t *snapshots);
 
-/* Those of `managed`, in any order, that `backup.keep` no longer covers. The caller owns the array. */
-json_t *rf_series_expired(const rf_profile *profile, const json_t *managed);
+/* The retention of the series' guest, or else that of the `backup` section. */
+struct rf_retention rf_series_retention(const struct rf_series *series);
+
+/* Those of `managed`, in any order, that `keep` no longer covers. The caller owns the array. */
+json_t *rf_series_expired(struct rf_retention keep, const json_t *managed);

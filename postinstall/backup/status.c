@@ -19,7 +19,7 @@ static json_t *job_status(const rf_node_model *model, struct rf_job job)
     return json_pack("{s:s,s:s,s:s*,s:s,s:b,s:b,s:O*,s:O*,s:O*,s:O*}", "id", id, "kind", rf_job_kind_name(job.kind),
                      "guest", job.guest ? job.guest->asked->name : NULL, "title", title, "running",
                      json_object_get(record, "running") != NULL, "overdue",
-                     rf_job_overdue(model->profile, job.kind, record, time(NULL)), "success", success, "failure",
+                     rf_job_overdue(model->profile, job, record, time(NULL)), "success", success, "failure",
                      json_object_get(record, "failure"), "skipped", json_object_get(record, "skipped"), "outdated",
                      json_object_get(record, "outdated"));
 }

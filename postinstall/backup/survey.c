@@ -130,12 +130,12 @@ static json_t *vanished(const struct survey *survey, const char *job)
 }
 
 /* The retention of another machine is unknown, but every one keeps the newest backup. */
-json_t *rf_survey_vanished_early(const rf_profile *profile, enum rf_prune prune, const json_t *managed, json_t *missing)
+json_t *rf_survey_vanished_early(struct rf_retention keep, enum rf_prune prune, const json_t *managed, json_t *missing)
 {
     const json_int_t newest = rf_json_integer(json_array_get(managed, json_array_size(managed) - 1), "time", 0);
     rf_autojson json_t *all = json_copy((json_t *)managed);
     json_array_extend(all, missing);
-    rf_autojson json_t *expired = rf_series_expired(profile, all);
+    rf_autojson json_t *expired = rf_series_expired(keep, all);
     json_t *early = json_array();
     for (size_t i = 0; i < json_array_size(missing); i++) {
         json_t *snapshot = json_array_get(missing, i);
@@ -158,7 +158,7 @@ static void compare_series(struct survey *survey, const struct rf_node_guest *gu
     }
     set_entry(survey->after, "seen", job, seen);
     rf_autojson json_t *early =
-        rf_survey_vanished_early(series.profile, series.profile->backup.prune, managed, missing);
+        rf_survey_vanished_early(rf_series_retention(&series), series.profile->backup.prune, managed, missing);
     json_array_foreach(early, i, snapshot)
     {
         if (rf_json_integer(snapshot, "time", 0) >= rf_json_integer(entry(survey->after, "lost", job), "time", 0))

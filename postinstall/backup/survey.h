@@ -25,8 +25,7 @@ json_t *rf_survey_record(const rf_node_model *model, struct rf_job job);
 
 /* Those of the `missing` snapshots of a series that cannot have expired, given the `managed` ones that are left and
  * who prunes the repository. The caller owns the array. */
-json_t *rf_survey_vanished_early(const rf_profile *profile, enum rf_prune prune, const json_t *managed,
-                                 json_t *missing);
+json_t *rf_survey_vanished_early(struct rf_retention keep, enum rf_prune prune, const json_t *managed, json_t *missing);
 
 /* The findings about `backup.copy`, all optional: {"seen": {JOB: [{"id", "time"}]}, "lost": {JOB: true}, "damaged",
  * "repair_tried", "part", "read"}. The caller owns them; never NULL. Only the copy job saves them, under its lock. */

@@ -10,6 +10,7 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/restored.h"
@@ -21,9 +22,8 @@ static int power_off(rf_libvirt *libvirt, const char *name, unsigned seconds, rf
     const int off = rf_domain_shut_down(libvirt, name, seconds, err);
     if (off == 0)
         return rf_fail(err, RF_FAILED,
-                       "%s is still running after %u s; shut it down from inside while this command "
-                       "waits, or run 'sudo virsh destroy %s' then to cut its power",
-                       name, seconds, name);
+                       "%s is still running after %u s; 'richtfest guest shutdown %s --force' cuts its power", name,
+                       seconds, name);
     return off < 0 ? -1 : 0;
 }
 
@@ -107,6 +107,7 @@ int rf_ha_switch_on(struct rf_ha *ha, const struct rf_node_guest *guest, const s
     if ((!rf_domain_process(replica->guest) && rf_domain_require_memory(guest, err) < 0) ||
         rf_ha_activate(ha, replica, err) < 0)
         return -1;
+    rf_retire_forget(guest);
     return await_boot(guest, err);
 }
 

@@ -103,19 +103,23 @@ static bool lacks_disks(const struct rf_replica *replica, const struct rf_node_g
     return replica->adding || (!replica->pool && replica->disks < rf_guest_disk_count(guest));
 }
 
-/* Only an administrator's `apply` starts a guest that was shut down. */
+/* Only an administrator's `apply` starts a guest that was shut down, unless the profile had stopped it. */
 static enum due due(const rf_cluster *cluster, const struct rf_node_guest *guest, bool unattended)
 {
     struct rf_replica replica;
     const bool found = rf_replica_find(cluster, guest->asked->name, &replica);
     if (!guest->asked->ha)
         return found ? DUE_DISABLE : DUE_NOTHING;
+    if (!found && guest->asked->state == RF_STATE_STOPPED) /* enabling it would start it */
+        return DUE_NOTHING;
     if (!found || replica.state == RF_REPLICA_ENABLING)
         return DUE_ENABLE;
     if (replica.state != RF_REPLICA_ACTIVE || replica.left)
         return DUE_REACTIVATE;
+    if (guest->asked->state == RF_STATE_STOPPED)
+        return DUE_NOTHING;
     if (replica.shut_down)
-        return unattended ? DUE_NOTHING : DUE_START;
+        return unattended && !rf_record_exists(rf_guest_record(guest, RF_REC_RETIRED)) ? DUE_NOTHING : DUE_START;
     return lacks_disks(&replica, guest) ? DUE_START : DUE_NOTHING;
 }
 

@@ -76,7 +76,8 @@ static void record_off(const struct rf_node_guest *guest, const char *words)
 /* Every member has the records of all guests, but only a guest's host monitors it. */
 static bool monitored(const struct rf_node_guest *guest)
 {
-    return rf_guest_settled(guest) && rf_guest_is_local(guest) && rf_guest_placement(guest) != RF_GUEST_MOVING;
+    return rf_guest_settled(guest) && !rf_guest_stopped(guest) && rf_guest_is_local(guest) &&
+           rf_guest_placement(guest) != RF_GUEST_MOVING;
 }
 
 static json_t *look_at(const struct rf_node_guest *guest, virConnectPtr connection, const json_t *probes)

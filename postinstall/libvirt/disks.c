@@ -90,6 +90,15 @@ json_t *rf_domain_data_disk_sizes(virDomainPtr domain)
         virDomainGetBlockInfo(domain, rf_json_string(json_array_get(disks, i), "target"), &info, 0);
         json_array_append_new(sizes, json_integer((json_int_t)info.capacity));
     }
+    rf_autojson json_t *next = json_array();
+    add_disks(next, domain, VIR_DOMAIN_XML_INACTIVE, NULL);
+    for (size_t i = json_array_size(disks); i < json_array_size(next) && rf_domain_answers(domain); i++) {
+        const char *path = rf_json_field(json_array_get(next, i), "path"); /* it is attached at the next start */
+        struct rf_image_size size = {0};
+        if (rf_image_reachable(path))
+            rf_image_size(path, &size, NULL);
+        json_array_append_new(sizes, json_integer((json_int_t)size.capacity));
+    }
     return json_array_size(sizes) ? RF_STEAL(sizes) : NULL;
 }
 

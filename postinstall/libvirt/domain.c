@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/drift.h"
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
@@ -130,7 +131,7 @@ bool rf_domain_autostart(const struct rf_node_guest *guest)
     /* A cluster node that boots does not know yet whether the guest is still placed on it, and libvirt starts
      * before the pools. */
     return !guest->node->cluster && !guest->directory && rf_guest_settled(guest) && !rf_guest_restoring(guest) &&
-           !rf_location_pooled(guest->node->root, guest->asked->name);
+           !rf_guest_stopped(guest) && !rf_location_pooled(guest->node->root, guest->asked->name);
 }
 
 static bool starts_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)
@@ -166,8 +167,10 @@ static bool defined_as_wanted(virDomainPtr domain, const struct rf_node_guest *g
     rf_autofree char *digest = domain ? rf_domain_digest_of(domain) : NULL;
     char wanted[RF_SHA256_HEX];
     rf_domain_digest(guest, wanted);
-    return digest && strcmp(digest, wanted) == 0 && drives_as_wanted(domain, guest) &&
-           starts_as_wanted(domain, guest) && tuned(domain, guest) && rf_guest_address_kept(guest) &&
+    rf_autojson json_t *actual = domain ? rf_domain_size(domain) : NULL, *drift = rf_guest_drift(guest, actual);
+    /* Nobody would see the plan of an unattended run, so that leaves changes by hand alone. */
+    return digest && strcmp(digest, wanted) == 0 && (!drift || guest->node->unattended) &&
+           drives_as_wanted(domain, guest) && tuned(domain, guest) && rf_guest_address_kept(guest) &&
            rf_guest_zone_kept(guest) && rf_genid_current(domain, guest);
 }
 
@@ -191,7 +194,7 @@ static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_e
     rf_autodomain virDomainPtr domain = NULL;
     if (find(arg, &domain, err) < 0)
         return RF_PROBE_ERROR;
-    if (!defined_as_wanted(domain, arg))
+    if (!defined_as_wanted(domain, arg) || !starts_as_wanted(domain, arg))
         return RF_PROBE_TODO;
     rf_autofree char *amended = with_defaults(domain, arg);
     return amended ? RF_PROBE_TODO : RF_PROBE_DONE;
@@ -311,9 +314,12 @@ static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err
     rf_autodomain virDomainPtr domain = NULL;
     if ((!replicated_here(guest) && rf_guest_require_here(guest, err) < 0) || find(guest, &domain, err) < 0)
         return -1;
-    /* An upgrade alone must not remove devices that were added by hand. */
-    rf_autofree char *amended = defined_as_wanted(domain, guest) ? with_defaults(domain, guest) : NULL;
-    if ((amended ? amend(domain, amended, err) : define(env, guest, err)) < 0)
+    /* An upgrade or another `state` alone must not remove devices that were added by hand. */
+    const bool defined = defined_as_wanted(domain, guest), autostart = defined && !starts_as_wanted(domain, guest);
+    rf_autofree char *amended = defined ? with_defaults(domain, guest) : NULL;
+    if (autostart && virDomainSetAutostart(domain, rf_domain_autostart(guest)) < 0)
+        return rf_libvirt_fail(err, "cannot set the autostart of %s", guest->asked->name);
+    if ((amended ? amend(domain, amended, err) : autostart ? 0 : define(env, guest, err)) < 0)
         return -1;
     return rf_disk_count_record(guest, err);
 }

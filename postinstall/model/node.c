@@ -177,3 +177,8 @@ bool rf_guest_settled(const struct rf_node_guest *guest)
 {
     return rf_record_exists(rf_guest_record(guest, RF_REC_SETTLED));
 }
+
+bool rf_guest_stopped(const struct rf_node_guest *guest)
+{
+    return guest->asked->state == RF_STATE_STOPPED && rf_guest_settled(guest);
+}

@@ -175,5 +175,8 @@ char *rf_guest_fetched_path(const struct rf_node_guest *guest);
 char *rf_guest_born(const struct rf_node_guest *guest);
 int rf_guest_renew_born(const struct rf_node_guest *guest, rf_error **err);
 
+/* Whether the profile keeps it off. A new guest still runs until it is provisioned. */
+bool rf_guest_stopped(const struct rf_node_guest *guest);
+
 /* Has this guest come up healthy once and was it handed over? Then its secrets and its seed are gone for good. */
 bool rf_guest_settled(const struct rf_node_guest *guest);

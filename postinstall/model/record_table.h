@@ -56,7 +56,7 @@ RECORD(RF_REC_NEXT_DEFINITION, GUEST "definition.local", 16 * MIB, 0, SAVED | ST
        "The same, while its disks are switched to or from DRBD")
 RECORD(RF_REC_CHANGE, GUEST "before-*", 4 * KIB, 0, SHARED, "A change in progress, and its snapshot")
 RECORD(RF_REC_RETIRED, GUEST "retired", 4 * KIB, 0, SHARED,
-       "Present while the guest is off because it was removed from the profile")
+       "Present while the guest is off because the profile has removed or stopped it")
 RECORD(RF_REC_DISK_LOSS, GUEST "was-damaged", 4 * KIB, 0, SHARED,
        "Present from the finding of a damaged or missing disk until it is replaced or passes a check")
 RECORD(RF_REC_DISK_DELETION, GUEST ".ran-on-deleted-file", 4 * KIB, 0, SHARED,

@@ -20,6 +20,7 @@
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/drift.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/off.h"
@@ -134,7 +135,7 @@ static json_t *guest_json(const char *root, virDomainPtr domain)
     if (rf_off_why(domain, &why) == RF_OFF_SHUT && !rf_record_exists(rf_record(root, RF_REC_RETIRED, name)))
         json_object_set_new(guest, "shut", json_true());
     if (digest)
-        json_object_set_new(guest, "digest", json_string(digest));
+        json_object_update_new(guest, rf_domain_size(domain) ?: json_pack("{s:s}", "digest", digest));
     rf_autofree char *xml = digest && !rf_record_exists(rf_record(root, RF_REC_BORN, name))
                                 ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE)
                                 : NULL;

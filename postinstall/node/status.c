@@ -17,6 +17,7 @@
 #include "postinstall/health/probe_cache.h"
 #include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/drift.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/guest_address.h"
@@ -158,6 +159,14 @@ static void add_trial(json_t *json, const struct rf_node_guest *guest)
         json_object_set_new(json, "trial", json_true());
 }
 
+/* Whether the guest follows `state: stopped`, and where it differs from its profile. */
+static void add_drift(json_t *json, const struct rf_node_guest *guest, int state)
+{
+    if (rf_guest_stopped(guest) && state != VIR_DOMAIN_RUNNING && rf_guest_placement(guest) != RF_GUEST_LOST)
+        json_object_set_new(json, "stopped", json_true());
+    json_object_update_new(json, json_pack("{s:o*}", "drift", rf_guest_drift_now(guest)));
+}
+
 /* `probes` NULL: use the recorded results. */
 static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr connection, json_t *probes)
 {
@@ -197,6 +206,7 @@ static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr conne
     if (changed)
         json_object_set_new(json, "other_image", json_string(changed));
     add_kind(json, guest);
+    add_drift(json, guest, state);
     add_trial(json, guest);
     add_programs(json, guest);
     add_published(json, guest);
@@ -316,8 +326,8 @@ static const char *health_of(const json_t *guest)
     for (size_t i = 0; i < json_array_size(probes); i++)
         if (rf_json_true(json_array_get(probes, i), "booting"))
             return "booting";
-    if (rf_json_true(guest, "stale"))
-        return "not checked";
+    if (rf_json_true(guest, "stale") || rf_json_true(guest, "stopped"))
+        return rf_json_true(guest, "stopped") ? "stopped" : "not checked";
     return rf_json_true(guest, "healthy") ? "healthy" : "unhealthy";
 }
 

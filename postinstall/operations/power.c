@@ -119,7 +119,8 @@ static int power_off(const struct rf_node_guest *guest, rf_error **err)
         off = rf_domain_shut_down(guest->node->libvirt, name, SHUTDOWN_SECONDS - HUNG_SECONDS, err);
     }
     if (off == 0)
-        return rf_fail(err, RF_FAILED, "%s is still running after %d s; 'sudo virsh destroy %s' cuts its power", name,
+        return rf_fail(err, RF_FAILED,
+                       "%s is still running after %d s; 'richtfest guest shutdown %s --force' cuts its power", name,
                        SHUTDOWN_SECONDS, name);
     return off < 0 ? -1 : 0;
 }
@@ -137,19 +138,16 @@ int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *gues
     return refuse_paused(guest, err) < 0 ? -1 : power_off(guest, err);
 }
 
-int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+static int power_off_within(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds,
+                            rf_error **err)
 {
     rf_libvirt *libvirt = guest->node->libvirt;
     const char *name = guest->asked->name;
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(libvirt, name);
     rf_autolock struct rf_lock hold = {0};
     if (rf_require(guest->node, name, RF_DO_SHUTDOWN, err) < 0 ||
         (highly_available(guest) && rf_agent_hold(name, &hold, err) < 0))
         return -1;
-    const unsigned seconds = rf_domain_paused(libvirt, name)                 ? 0
-                             : rf_agent_ping(agent, PING_SECONDS, NULL) == 0 ? SHUTDOWN_SECONDS
-                                                                             : HUNG_SECONDS;
-    const int off = rf_domain_shut_down(libvirt, name, seconds, err);
+    const int off = seconds ? rf_domain_shut_down(libvirt, name, seconds, err) : 1;
     if (off == 0)
         rf_step_note(env, "%s has not shut down; cutting its power", name);
     if (off < 0 || rf_domain_kill(libvirt, name, err) < 0)
@@ -157,6 +155,44 @@ int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *gues
     rf_lock_release(&hold);
     return highly_available(guest) ? rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err) : 0;
 }
+
+int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
+    const unsigned seconds = rf_domain_paused(guest->node->libvirt, guest->asked->name) ? 0
+                             : rf_agent_ping(agent, PING_SECONDS, NULL) == 0            ? SHUTDOWN_SECONDS
+                                                                                        : HUNG_SECONDS;
+    return power_off_within(env, guest, seconds, err);
+}
+
+int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    return power_off_within(env, guest, 0, err);
+}
+
+static enum rf_probe stop_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    struct rf_domain_status status;
+    (void)env;
+    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0)
+        return RF_PROBE_ERROR;
+    return !status.active && rf_record_exists(rf_guest_record(guest, RF_REC_RETIRED)) ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+/* The record tells it from a guest that a person has shut down, which an unattended run would never start again. */
+static int stop_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    struct rf_domain_status status;
+    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
+        (status.active && rf_guest_shut_down(env, guest, err) < 0) ||
+        rf_record_remove(rf_guest_record(guest, RF_REC_OUTAGE), err) < 0)
+        return -1;
+    return rf_record_write(rf_guest_record(guest, RF_REC_RETIRED), "stopped", err);
+}
+
+const struct rf_step_ops rf_step_stop = {"stop", stop_probe, stop_apply, NULL};
 
 static int require_running(const struct rf_node_guest *guest, rf_error **err)
 {

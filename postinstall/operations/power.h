@@ -19,3 +19,9 @@ int rf_guest_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, 
 /* Shuts the guest down, and cuts its power if that takes more than five minutes, or 20 seconds unless its agent
  * answers. */
 int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
+
+/* Cuts its power at once. Repeatable. */
+int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
+
+/* Shuts down a guest with `state: stopped`. Argument: rf_node_guest. */
+extern const struct rf_step_ops rf_step_stop;

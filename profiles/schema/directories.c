@@ -139,7 +139,8 @@ void rf_rule_directories(const struct rf_rule_run *run)
     const rf_profile *profile = run->profile;
     for (size_t i = 0; i < profile->directories_count; i++) {
         const struct rf_directory *entry = &profile->directories[i];
-        if (entry->name && (rf_profile_directory(profile, entry->name) != entry || rf_rule_guest(profile, entry->name)))
+        if (entry->name &&
+            (rf_profile_directory(profile, entry->name) != entry || rf_profile_guest(profile, entry->name)))
             report(run, i, "name", "a guest or another directory has this name; choose another");
         if (entry->server && !strchr(entry->server, '.'))
             report(run, i, "server", "must be fully qualified, for example dc01.corp.example");

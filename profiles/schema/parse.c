@@ -318,6 +318,22 @@ static void fill_count(rf_profile *profile, const rf_node *root)
     }
 }
 
+/* A guest's `keep` takes the periods that it omits from `backup.keep`. */
+static void inherit_retention(rf_profile *profile, const rf_node *root)
+{
+    for (size_t i = 0; i < profile->guests_count; i++) {
+        rf_autofree char *path = rf_format("guests[%zu].backup.keep", i);
+        const rf_node *given = rf_node_find(root, path);
+        const struct rf_retention own = profile->guests[i].own_backup.keep, usual = profile->backup.keep;
+        if (given && given->count)
+            profile->guests[i].own_backup.keep =
+                (struct rf_retention){rf_node_child(given, "daily") ? own.daily : usual.daily,
+                                      rf_node_child(given, "weekly") ? own.weekly : usual.weekly,
+                                      rf_node_child(given, "monthly") ? own.monthly : usual.monthly,
+                                      rf_node_child(given, "yearly") ? own.yearly : usual.yearly};
+    }
+}
+
 static void report_left_out(const struct rf_parse *parse)
 {
     if (parse->left_out)
@@ -366,6 +382,7 @@ static rf_profile *read_text(const char *name, const char *bytes, size_t size, e
         rf_parse_map(&parse, &rf_profile_table, NULL, profile, "", root);
         append_shared_pools(profile);
         fill_count(profile, root);
+        inherit_retention(profile, root);
         rf_rules_check(&parse, profile, root);
     }
     report_left_out(&parse);

@@ -156,6 +156,26 @@ const char *rf_profile_home(const rf_profile *profile, const struct rf_guest *gu
     return first && !rf_profile_cluster_node(profile, profile->cluster.id) ? first : profile->cluster.id;
 }
 
+const struct rf_guest *rf_profile_guest(const rf_profile *profile, const char *name)
+{
+    for (size_t i = 0; i < profile->guests_count; i++)
+        if (rf_same(profile->guests[i].name, name))
+            return &profile->guests[i];
+    return NULL;
+}
+
+struct rf_backup_policy rf_profile_backup_policy(const rf_profile *profile, const struct rf_guest *guest)
+{
+    const struct rf_backup_policy own = guest ? guest->own_backup : (struct rf_backup_policy){0};
+    return (struct rf_backup_policy){own.at ?: profile->backup.at, own.every ?: profile->backup.every,
+                                     own.keep.daily ? own.keep : profile->backup.keep};
+}
+
+bool rf_guest_has_backup_policy(const struct rf_guest *guest)
+{
+    return guest->own_backup.at || guest->own_backup.every || guest->own_backup.keep.daily;
+}
+
 unsigned rf_profile_disks(const rf_profile *profile)
 {
     return profile->storage.count - profile->storage.missing + profile->storage.spares;

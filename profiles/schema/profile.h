@@ -89,6 +89,19 @@ struct rf_data_disk {
     char *pool;    /* NULL: the guest's */
 };
 
+struct rf_retention {
+    unsigned daily, weekly, monthly, yearly;
+};
+
+/* When something is backed up, and how long its backups are kept. */
+struct rf_backup_policy {
+    char *at;    /* "02:00" */
+    char *every; /* see rf_interval_seconds */
+    struct rf_retention keep;
+};
+
+enum rf_guest_state { RF_STATE_RUNNING, RF_STATE_STOPPED };
+
 struct rf_guest {
     char *name;
     char *recipe;
@@ -128,6 +141,8 @@ struct rf_guest {
         uint64_t bandwidth; /* bytes per second; 0: cluster.bandwidth */
     } replicate;
     bool backup;
+    struct rf_backup_policy own_backup; /* zero where the node's applies; see rf_profile_backup_policy */
+    enum rf_guest_state state;
     unsigned line, column;
 };
 
@@ -287,9 +302,7 @@ typedef struct rf_profile {
             char *repository; /* or NULL */
             enum rf_prune prune;
         } copy;
-        struct {
-            unsigned daily, weekly, monthly, yearly;
-        } keep;
+        struct rf_retention keep;
         enum rf_prune prune;
         enum rf_test_interval test;
         bool read_only;
@@ -382,6 +395,15 @@ const struct rf_cluster_node *rf_profile_cluster_node(const rf_profile *profile,
 
 /* The node on which a new guest is created: its `node`, else the founder, else the first of cluster.nodes. */
 const char *rf_profile_home(const rf_profile *profile, const struct rf_guest *guest);
+
+/* The entry of `guests` with this name, which may be NULL; or NULL. */
+const struct rf_guest *rf_profile_guest(const rf_profile *profile, const char *name);
+
+/* The schedule and retention of a guest; for NULL, those of the `backup` section. Its texts are borrowed. */
+struct rf_backup_policy rf_profile_backup_policy(const rf_profile *profile, const struct rf_guest *guest);
+
+/* Whether the guest has a schedule or retention of its own. */
+bool rf_guest_has_backup_policy(const struct rf_guest *guest);
 
 /* How many disks the profile means: members that are not missing, and spares. */
 unsigned rf_profile_disks(const rf_profile *profile);

@@ -14,9 +14,6 @@ bool rf_rule_broken(const struct rf_rule_run *run, const char *path);
 /* Reads a subnet whose pattern was checked; says where it has host bits (then false) or is not private. NULL is false. */
 bool rf_rule_subnet(const struct rf_rule_run *run, const char *key, const char *subnet, struct rf_prefix *ret);
 
-/* The guest of that name, or NULL; NULL has none. */
-const struct rf_guest *rf_rule_guest(const rf_profile *profile, const char *name);
-
 /* Says that no guest has that name, and which other one `asking` may have meant. */
 void rf_rule_no_guest(const struct rf_rule_run *run, const struct rf_guest *asking, const char *path, const char *name);
 

@@ -144,19 +144,11 @@ static void check_subnet(const struct rf_rule_run *run)
                        subnet, run->profile->guests_count);
 }
 
-const struct rf_guest *rf_rule_guest(const rf_profile *profile, const char *name)
-{
-    for (size_t i = 0; name && i < profile->guests_count; i++)
-        if (profile->guests[i].name && !strcmp(profile->guests[i].name, name))
-            return &profile->guests[i];
-    return NULL;
-}
-
 static void check_guest_names(const struct rf_rule_run *run)
 {
     const rf_profile *profile = run->profile;
     for (size_t i = 0; i < profile->guests_count; i++) {
-        const struct rf_guest *first = rf_rule_guest(profile, profile->guests[i].name);
+        const struct rf_guest *first = rf_profile_guest(profile, profile->guests[i].name);
         rf_autofree char *path = rf_format("guests[%zu].name", i);
         if (first && first != &profile->guests[i])
             rf_rule_report(run, path, "\"%s\" duplicates guests[%zu]; guest names must be unique", first->name,
@@ -203,7 +195,7 @@ static void check_directory(const struct rf_rule_run *run)
     for (size_t i = 0; i < profile->guests_count; i++) {
         const struct rf_guest *guest = &profile->guests[i];
         rf_autofree char *path = rf_format("guests[%zu].directory", i);
-        if (guest->directory && !rf_rule_guest(profile, guest->directory) &&
+        if (guest->directory && !rf_profile_guest(profile, guest->directory) &&
             !rf_profile_directory(profile, guest->directory))
             rf_rule_no_guest(run, guest, path, guest->directory);
     }
@@ -215,7 +207,7 @@ static bool circle_begins_at(const rf_profile *profile, const struct rf_guest *s
 {
     const struct rf_guest *at = start;
     for (size_t steps = 0; steps < profile->guests_count; steps++) {
-        at = rf_rule_guest(profile, at->directory);
+        at = rf_profile_guest(profile, at->directory);
         if (!at || at < start)
             return false;
         if (at == start)
@@ -233,11 +225,27 @@ static void check_cycles(const struct rf_rule_run *run)
             continue;
         rf_autofree char *way = rf_strdup(start->name);
         do {
-            at = rf_rule_guest(profile, at->directory);
+            at = rf_profile_guest(profile, at->directory);
             rf_append(&way, " → %s", at->name);
         } while (at != start);
         rf_autofree char *path = rf_format("guests[%zu].directory", i);
         rf_rule_report(run, path, "circular dependency (%s); remove `directory` from one of these guests", way);
+    }
+}
+
+static void check_stopped(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    for (const struct rf_guest *guest = profile->guests; guest && guest < profile->guests + profile->guests_count;
+         guest++) {
+        const struct rf_guest *needed[] = {rf_profile_guest(profile, guest->directory),
+                                           rf_profile_guest(profile, guest->joins)};
+        for (size_t i = 0; guest->name && guest->state == RF_STATE_RUNNING && i < RF_COUNT(needed); i++) {
+            if (!needed[i] || needed[i]->state == RF_STATE_RUNNING)
+                continue;
+            rf_autofree char *path = rf_format("guests[%td].state", needed[i] - profile->guests);
+            rf_rule_report(run, path, "%s needs %s; stop %s first", guest->name, needed[i]->name, guest->name);
+        }
     }
 }
 
@@ -273,6 +281,7 @@ const struct rf_rule rf_rules[] = {
      "its lower half from the tenth address on: a /27 holds 6 guests, a /24 118, and a /23 all 200.",
      check_subnet},
     {"guest-names", "Guest names are unique.", check_guest_names},
+    {"stopped", "A running guest's `directory` and `joins` do not name a guest with `state: stopped`.", check_stopped},
     {"computer-names", "The name of a domain controller, or of a guest with a `directory`, has at most 15 characters.",
      check_computer_names},
     {"directory", "`directory` names a guest of this profile, or an entry of `directories`.", check_directory},

@@ -53,7 +53,7 @@ static void check_reach(const struct rf_rule_run *run, size_t index)
             rf_rule_report(run, path, "\"%s\" is listed twice", name);
         else if (guest->name && !strcmp(guest->name, name))
             rf_rule_report(run, path, "a guest can always reach itself; remove this entry");
-        else if (!rf_rule_guest(run->profile, name))
+        else if (!rf_profile_guest(run->profile, name))
             rf_rule_no_guest(run, guest, path, name);
     }
 }

@@ -46,6 +46,7 @@ struct rf_type {
 };
 
 extern const struct rf_type rf_type_group;    /* a mapping whose rows are in the same table ("node" of "node.id") */
+extern const struct rf_type rf_type_switch;   /* bool; a mapping like rf_type_group stands for true */
 extern const struct rf_type rf_type_text;     /* char *, by pattern */
 extern const struct rf_type rf_type_texts;    /* char ** and a count, each by pattern */
 extern const struct rf_type rf_type_word;     /* char *, one of choices */

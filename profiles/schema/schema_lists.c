@@ -2,7 +2,9 @@
 #include "profiles/schema/schema_lists.h"
 
 #include "base/core/units.h"
+#include "profiles/schema/patterns_backup.h"
 #include "profiles/schema/patterns_cluster.h"
+#include "profiles/schema/patterns_upkeep.h"
 #include "profiles/schema/patterns_uplink.h"
 
 #define ADMIN(member) offsetof(struct rf_admin, member)
@@ -63,6 +65,8 @@ static const struct rf_field data_disk_rows[] = {
 
 static const struct rf_table data_disk_table = {data_disk_rows, RF_COUNT(data_disk_rows), sizeof(struct rf_data_disk),
                                                 0, 0};
+
+static const struct rf_choice states[] = {{"running", RF_STATE_RUNNING}, {"stopped", RF_STATE_STOPPED}, {NULL, 0}};
 
 static const struct rf_field guest_rows[] = {
     {.name = "name",
@@ -261,12 +265,67 @@ static const struct rf_field guest_rows[] = {
      .fallback_note = "the cluster's founder",
      .help = "The cluster node on which the guest is created. Use `richtfest guest move` to move an existing guest.",
      .example = "musterkunde-n1"},
+    {.name = "state",
+     .type = &rf_type_choice,
+     .offset = GUEST(state),
+     .fallback = "running",
+     .choices = states,
+     .help = "`stopped` keeps the guest off. It is still backed up, and raises no alert for being off.",
+     .example = "stopped"},
     {.name = "backup",
-     .type = &rf_type_bool,
+     .type = &rf_type_switch,
      .offset = GUEST(backup),
      .fallback = "true",
-     .help = "Whether the guest is backed up, if the profile has a `backup` section.",
+     .help = "Whether the guest is backed up, if the profile has a `backup` section. A mapping sets the guest's own "
+             "schedule and retention.",
      .example = "false"},
+    {.name = "backup.at",
+     .type = &rf_type_text,
+     .offset = GUEST(own_backup.at),
+     .fallback_note = "the node's `backup.at`",
+     .pattern = &rf_pattern_time,
+     .help = "The time of the day's first backup, in `node.timezone`.",
+     .example = "\"12:30\""},
+    {.name = "backup.every",
+     .type = &rf_type_text,
+     .offset = GUEST(own_backup.every),
+     .fallback_note = "the node's `backup.every`",
+     .pattern = &rf_pattern_hours,
+     .help = "The interval between backups, counted from `at`.",
+     .example = "1h"},
+    {.name = "backup.keep", .type = &rf_type_group, .help = "The guest's retention in both repositories."},
+    {.name = "backup.keep.daily",
+     .type = &rf_type_integer,
+     .offset = GUEST(own_backup.keep.daily),
+     .min = 1,
+     .max = 3650,
+     .fallback_note = "the node's `backup.keep.daily`",
+     .help = "The number of days whose last backup is kept.",
+     .example = "14"},
+    {.name = "backup.keep.weekly",
+     .type = &rf_type_integer,
+     .offset = GUEST(own_backup.keep.weekly),
+     .min = 0,
+     .max = 520,
+     .fallback_note = "the node's `backup.keep.weekly`",
+     .help = "The number of weeks whose last backup is kept.",
+     .example = "8"},
+    {.name = "backup.keep.monthly",
+     .type = &rf_type_integer,
+     .offset = GUEST(own_backup.keep.monthly),
+     .min = 0,
+     .max = 1200,
+     .fallback_note = "the node's `backup.keep.monthly`",
+     .help = "The number of months whose last backup is kept.",
+     .example = "24"},
+    {.name = "backup.keep.yearly",
+     .type = &rf_type_integer,
+     .offset = GUEST(own_backup.keep.yearly),
+     .min = 0,
+     .max = 100,
+     .fallback_note = "the node's `backup.keep.yearly`",
+     .help = "The number of years whose last backup is kept.",
+     .example = "10"},
     {.name = "ha",
      .type = &rf_type_bool,
      .offset = GUEST(ha),

@@ -30,6 +30,25 @@ static char *describe_group(const struct rf_field *field)
 
 const struct rf_type rf_type_group = {"group", parse_group, NULL, schema_group, describe_group};
 
+static void parse_switch(const struct rf_place *place, const rf_node *node)
+{
+    *(bool *)RF_TARGET(place->field, place->object) = true;
+    (node->kind == RF_NODE_MAP ? parse_group : rf_type_bool.parse)(place, node);
+}
+
+static json_t *schema_switch(const struct rf_table *table, const struct rf_field *field)
+{
+    return json_pack("{s[oo]}", "anyOf", rf_type_bool.schema(table, field), rf_schema_map(table, field));
+}
+
+static char *describe_switch(const struct rf_field *field)
+{
+    (void)field;
+    return rf_strdup("`true`, `false` or a mapping");
+}
+
+const struct rf_type rf_type_switch = {"switch", parse_switch, NULL, schema_switch, describe_switch};
+
 static size_t *count_of(const struct rf_field *field, void *object)
 {
     return (size_t *)((char *)object + field->count_offset);

@@ -179,7 +179,7 @@ static void report_overdue(struct rf_backup_command *timer, struct rf_job job)
     rf_autofree char *id = rf_job_id(job), *step = rf_format("%s/overdue", id), *title = rf_job_title(job);
     rf_autofree char *message =
         overdue ? rf_format("overdue: none has succeeded for more than %u hours; see 'richtfest status'",
-                            rf_backup_overdue_hours(model->profile))
+                            rf_backup_overdue_hours(model->profile, job))
                 : rf_strdup("no longer overdue");
     rf_emit(reporting(timer)->backup.env->events, &(struct rf_event){.step = step,
                                                                      .title = title,

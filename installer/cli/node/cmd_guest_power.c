@@ -12,6 +12,10 @@ struct action {
     const char *outcome;
 };
 
+struct options {
+    bool force;
+};
+
 static int perform(struct rf_call *call, rf_error **err)
 {
     const struct action *action = call->command->variant;
@@ -23,31 +27,39 @@ static int perform(struct rf_call *call, rf_error **err)
     const struct rf_step step = {.id = id, .title = title};
     const struct rf_step_env *notes = rf_call_env(call);
     struct rf_step_env env = {.runner = notes->runner, .events = notes->events, .step = &step, .started = rf_now()};
-    if (!guest || action->work(&env, guest, err) < 0)
+    const bool force = ((const struct options *)call->options)->force;
+    if (!guest || (force ? rf_guest_cut_power : action->work)(&env, guest, err) < 0)
         return -1;
+    if (action->work != rf_guest_shut_down && rf_guest_stopped(guest))
+        rf_step_note(&env,
+                     "the next apply shuts %s down again; to keep it running, run 'richtfest guest set %s state='",
+                     name, name);
     rf_autofree char *message = rf_format("%s %s", name, action->outcome);
     rf_guest_result(call->node.profile, verb, name, message, call->json);
     return 0;
 }
 
+#define JSON_RESULT RF_OPTION_JSON("print the result as a JSON event")
 #define POWER_CHANGE(operation, ...)                                                                                   \
-    .variant = &(const struct action){__VA_ARGS__}, RF_ONLY_JSON("print the result as a JSON event"), RF_ONE_GUEST,    \
-    RF_CLAIM(operation), .effects = RF_CHANGES_POWER, .outlives_session = true
+    .variant = &(const struct action){__VA_ARGS__}, RF_ONE_GUEST, RF_CLAIM(operation), .effects = RF_CHANGES_POWER,    \
+    .outlives_session = true
 
 const struct rf_subcommand rf_cmd_guest_start = {
     RF_OPERATION("guest start", "GUEST [--json]", perform),
     .summary = "start a guest that is off",
     .help = "Returns once the guest runs. After a restore or rollback, also runs the recipe's after-restore hook.\n"
             "Creates no disk and applies no profile change; 'richtfest apply --node' does that.\n",
+    RF_OPTIONS(JSON_RESULT),
     POWER_CHANGE(RF_OP_START, rf_guest_start, "is running"),
 };
 
 const struct rf_subcommand rf_cmd_guest_shutdown = {
-    RF_OPERATION("guest shutdown", "GUEST [--json]", perform),
+    RF_OPERATION("guest shutdown", "GUEST [--force] [--json]", perform),
     .summary = "shut a guest down and wait until it is off",
-    .help = "Waits up to five minutes and never cuts the power. 'richtfest guest start' or 'richtfest apply --node'\n"
-            "starts the guest again. A highly available guest stays off until then, even if its node fails or "
-            "reboots.\n",
+    .help = "Waits up to five minutes. 'richtfest guest start' or 'richtfest apply --node' starts the guest again.\n"
+            "A highly available guest stays off until then, even if its node fails or reboots.\n"
+            "To keep a guest off, run 'richtfest guest set GUEST state=stopped'.\n",
+    RF_OPTIONS(RF_FLAG(force, "force", "cut the power at once; unsaved data in the guest is lost"), JSON_RESULT),
     POWER_CHANGE(RF_OP_SHUTDOWN, rf_guest_shut_down, "is shut down"),
 };
 
@@ -56,5 +68,6 @@ const struct rf_subcommand rf_cmd_guest_reboot = {
     .summary = "shut a guest down and start it again",
     .help = "Waits up to five minutes for the shutdown and never cuts the power. Unlike a reboot from inside, this\n"
             "makes changed memory, cores, disks and NICs take effect.\n",
+    RF_OPTIONS(JSON_RESULT),
     POWER_CHANGE(RF_OP_START, rf_guest_reboot, "is running again"),
 };

@@ -24,7 +24,7 @@ static const char troubled[] =
     "'space':{'system':{'size':1000,'free':50},'images':{'size':1000,'free':99}},"
     "'pools':[{'name':'bulk','problems':[{'key':'pool/bulk','message':'pool bulk is unavailable','fails':true}]}],"
     "'watch':{'guests':[{'name':'crm','healthy':false,'outage':'crm is unhealthy: off','hostname':'crm.example',"
-    "'expires':1795228200,'certificate_warning':'expired',"
+    "'drift':{'cores':{'actual':'4','profile':'2'}},'expires':1795228200,'certificate_warning':'expired',"
     "'ha':{'protected':false,'reason':'no-current-replica','detail':'both are outdated','growth_error':'full'}},"
     "{'name':'cloud','healthy':false,'stale':true,'condition':{'updates_failed':true,'reboot_required':false,"
     "'filesystems':[{'mount':'/a\\u0022','size':4000000000000,'free':7},{'mount':'/a\\u0022','size':1,'free':1}],"
@@ -177,8 +177,9 @@ static void what_cannot_be_checked_is_not_resolved(void **unused)
     (void)unused;
     rf_autojson json_t *state = json_object();
     monitor(state, troubled, 1);
-    assert_keys(monitor(state, "{" ARRAYS ",'watch':{'error':'locked'}}", 2),
-                "guests cluster/n2 cluster/n3 quorum witness watch/crm watch/crm/certificate guest/cloud/space "
+    assert_keys(
+        monitor(state, "{" ARRAYS ",'watch':{'error':'locked'}}", 2),
+        "guests cluster/n2 cluster/n3 quorum witness watch/crm watch/crm/certificate guest/cloud/space "
                 "guest/cloud/support ha/crm ha/crm/space backup/crm backup/crm/overdue backup/crm/missing ");
     assert_keys(monitor(state, "{" ARRAYS "}", 3), "");
 }

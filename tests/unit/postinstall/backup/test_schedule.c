@@ -13,7 +13,7 @@ static bool due(enum rf_job_kind kind, time_t success, const char *other, time_t
 {
     rf_autojson json_t *record =
         json_pack("{s:{s:I},s:{s:I}}", "success", "time", (json_int_t)success, other, "time", (json_int_t)when);
-    return rf_job_due(&profile, kind, record, now);
+    return rf_job_due(&profile, (struct rf_job){.kind = kind}, record, now);
 }
 
 static void a_backup_runs_once_a_day_and_is_retried_hourly(void **state)
@@ -42,8 +42,8 @@ static void a_guest_that_never_had_a_backup_becomes_overdue(void **state)
 {
     rf_autojson json_t *record = json_pack("{s:I}", "since", (json_int_t)two);
     (void)state;
-    assert_false(rf_job_overdue(&profile, RF_JOB_BACKUP, record, two + 36 * HOUR));
-    assert_true(rf_job_overdue(&profile, RF_JOB_BACKUP, record, two + 37 * HOUR));
+    assert_false(rf_job_overdue(&profile, (struct rf_job){.kind = RF_JOB_BACKUP}, record, two + 36 * HOUR));
+    assert_true(rf_job_overdue(&profile, (struct rf_job){.kind = RF_JOB_BACKUP}, record, two + 37 * HOUR));
 }
 
 static void an_interval_counts_from_the_daily_time(void **state)
@@ -55,7 +55,7 @@ static void an_interval_counts_from_the_daily_time(void **state)
     assert_true(due(RF_JOB_BACKUP, two + 20 * HOUR, "none", 0, two + DAY));
     assert_false(due(RF_JOB_PRUNE, two + 1, "none", 0, two + 5 * HOUR));
     profile.backup.every = "1h";
-    assert_int_equal(rf_backup_overdue_hours(&profile), 3);
+    assert_int_equal(rf_backup_overdue_hours(&profile, (struct rf_job){.kind = RF_JOB_BACKUP}), 3);
     profile.backup.every = "24h";
 }
 

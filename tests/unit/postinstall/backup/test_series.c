@@ -106,7 +106,7 @@ static void assert_kept(unsigned daily, unsigned weekly, unsigned monthly, unsig
         add(snapshots, id, sunday - age * DAY, "real", "n1");
     }
     add(snapshots, "manual", sunday - HOUR, "real", "n1");
-    rf_autojson json_t *expired = rf_series_expired(&policy, snapshots);
+    rf_autojson json_t *expired = rf_series_expired(policy.backup.keep, snapshots);
     for (size_t i = 0; i < json_array_size(snapshots); i++) {
         const char *id = rf_json_string(json_array_get(snapshots, i), "id");
         if (!rf_snapshot_find(expired, id))
@@ -189,7 +189,7 @@ static void a_repair_on_the_former_host_costs_its_successor_no_backup(void **sta
     add_in(snapshots, "still cut off", sunday + 5 * DAY + HOUR, repair);
     tag(snapshots, "term", json_integer(0));
     assert_string_equal(chosen(&diskless, snapshots, NULL), "last");
-    rf_autojson json_t *expired = rf_series_expired(&daily, snapshots);
+    rf_autojson json_t *expired = rf_series_expired(daily.backup.keep, snapshots);
     assert_int_equal(json_array_size(expired), 1);
     assert_non_null(rf_snapshot_find(expired, "repaired"));
 }
@@ -203,10 +203,10 @@ static void the_last_backup_before_a_failover_stays_for_thirty_days(void **state
     add_in(snapshots, "last", sunday, 0);
     add_in(snapshots, "cut off", sunday + 2 * HOUR, 0);
     add_in(snapshots, "new", sunday + 29 * DAY, sunday + HOUR);
-    rf_autojson json_t *first = rf_series_expired(&daily, snapshots);
+    rf_autojson json_t *first = rf_series_expired(daily.backup.keep, snapshots);
     assert_true(rf_snapshot_find(first, "earlier") && json_array_size(first) == 1);
     add_in(snapshots, "newer", sunday + 31 * DAY, sunday + HOUR);
-    rf_autojson json_t *later = rf_series_expired(&daily, snapshots);
+    rf_autojson json_t *later = rf_series_expired(daily.backup.keep, snapshots);
     assert_non_null(rf_snapshot_find(later, "last"));
 }
 
