@@ -69,6 +69,19 @@ static void add_order(const rf_node *list, const char *path, json_t *leaves)
     json_object_set_new(leaves, id, json_pack("{s:s,s:s,s:b}", "key", path, "value", order, "order", true));
 }
 
+static void flatten(const rf_node *node, const char *path, json_t *leaves);
+
+/* Disks are identified by their position, and may be written as just their size. */
+static void flatten_disks(const rf_node *disks, const char *path, json_t *leaves)
+{
+    const bool single = disks->kind == RF_NODE_TEXT;
+    for (size_t i = 0; i < (single ? 1 : disks->count); i++) {
+        const rf_node *disk = single ? disks : &disks->children[i];
+        rf_autofree char *below = rf_format("%s[%zu]%s", path, i, disk->kind == RF_NODE_TEXT ? ".size" : "");
+        flatten(disk, below, leaves);
+    }
+}
+
 /* A list's entries are matched by name or value, so that removing one does not change all later ones. */
 static void flatten(const rf_node *node, const char *path, json_t *leaves)
 {
@@ -86,6 +99,8 @@ static void flatten(const rf_node *node, const char *path, json_t *leaves)
         rf_autofree char *id = rf_format("%s%s", rf_printable(below), item ? child->text : "");
         if (item)
             add_leaf(leaves, id, below, child->text);
+        else if (rf_same(child->key, "data_disks") && child->kind != RF_NODE_MAP)
+            flatten_disks(child, below, leaves);
         else
             flatten(child, below, leaves);
     }

@@ -3,6 +3,8 @@
 
 #include "base/core/memory.h"
 #include "base/core/printable.h"
+#include "installer/engine/changes.h"
+#include "installer/engine/review.h"
 #include "installer/fleet/exposure.h"
 #include "profiles/diff.h"
 #include "profiles/drift.h"
@@ -38,7 +40,10 @@ static json_t *changes_of(const struct rf_fleet_task *task)
     rf_autonode rf_node *stored = rf_fleet_pulled(task);
     if (!stored)
         return json_null();
-    rf_autojson json_t *all = rf_profile_diff(stored, task->source->document);
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autoprofile rf_profile *before = rf_profile_glean("", task->output, strlen(task->output), &ignored);
+    rf_autojson json_t *all =
+        before ? rf_changes(before, task->source, NULL) : rf_profile_diff(stored, task->source->document);
     json_t *changes = json_array();
     for (size_t i = 0; i < json_array_size(all); i++)
         if (!task->node->cluster ||
@@ -47,10 +52,12 @@ static json_t *changes_of(const struct rf_fleet_task *task)
     return changes;
 }
 
-/* The steps end at the empty line before the profile's summary. */
+/* The steps stand between the changes, which older nodes do not print, and the profile's summary. */
 char *rf_fleet_plan_steps(const struct rf_fleet_task *task)
 {
-    char *steps = rf_printable_lines(rf_strdup(task->output ?: "It gets the profile from its cluster."));
+    const char *output = task->output ?: "It gets the profile from its cluster.";
+    const char *after = rf_starts_with(output, RF_REVIEW_HEADING) ? strstr(output, "\n\n") : NULL;
+    char *steps = rf_printable_lines(rf_strdup(after ? after + 2 : output));
     char *end = strstr(steps, "\n\nGuest ") ?: strstr(steps, "\n\nBackups: ");
     if (end)
         *end = '\0';
@@ -140,14 +147,13 @@ static void show(const struct rf_fleet_task *task, json_t *plan, FILE *out)
     if (!json_is_array(changes))
         fputs("\n  The old values are unknown, because the node's profile cannot be parsed.", out);
     for (size_t i = 0; i < json_array_size(changes); i++) {
-        rf_autofree char *line = rf_profile_change_text(json_array_get(changes, i));
-        fprintf(out, "\n  %s", line);
+        rf_autofree char *line = rf_change_text(json_array_get(changes, i), "  ");
+        fprintf(out, "\n%s", line);
     }
     if (task->payload)
         show_peers(task->node, drift, out);
     show_returns(task, drift, out);
-    rf_autofree char *worded =
-        rf_replace(steps, "Nothing to do.", "The profile would be stored; no further step is needed.");
+    rf_autofree char *worded = rf_replace(steps, "Nothing to do.", RF_REVIEW_NO_STEPS);
     rf_autofree char *indented = rf_replace(worded, "\n", "\n  "); /* so that it cannot pose as another node's plan */
     fprintf(out, "\n  %s\n\n", indented);
     json_object_update_new(plan, json_pack("{s:O,s:s}", "drift", drift, "plan", steps));

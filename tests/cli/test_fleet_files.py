@@ -172,7 +172,8 @@ def test_the_plan_shows_values_but_no_tokens(fleet):
     fleet.answer("a", "plan", ["Nothing to do."])
     profile(1, "SECRET2")
     text = fleet.run("plan").stdout
-    assert "backup.keep.daily: 14 -> 1\n" in text and "would change: a" in text and "SECRET" not in text
+    assert "backup.keep.daily: 14 -> 1 [at the next backup]\n" in text
+    assert "would change: a" in text and "SECRET" not in text
     assert "access.ssh.from: 192.0.2.1, 192.0.2.2 -> 192.0.2.2, 192.0.2.1" in text
     assert text.count("a hidden part differs") == 3 and "yearly: 10 -> 0 (default)" in text
     fleet.add("a")
@@ -203,7 +204,7 @@ def test_rotation_is_told_from_rewriting(fleet):
 
 @pytest.mark.parametrize("text", [
     "node:\n  admins:\n<    - name: bernd # gone\n      ssh_keys:\n        - B\n>    # stays\n    - ANNA\n",
-    "node:\r\n  admins:\r\n  - ANNA\r\n<  -\r\n    ssh_keys: [B]\r\n    name: 'bernd'>",
+    "node:\r\n  admins:\r\n  - ANNA<\r\n  -\r\n    ssh_keys: [B]\r\n    name: 'bernd'>",
     "node: {admins: [<BERND, >ANNA]} # Jürgen's\n", "node: {admins: [ANNA<, BERND>], timezone: UTC}\n"])
 def test_deleting_an_admin_keeps_the_rest_of_the_file(fleet, text):
     text = text.replace("ANNA", "{name: anna, ssh_keys: [A]}").replace("BERND", "{name: bernd, ssh_keys: [B]}")
