@@ -32,6 +32,8 @@ static bool is_secret(const char *word, const char *previous)
 {
     if (fnmatch("*@(passw|secret|token)*=*", word, FNM_EXTMATCH | FNM_CASEFOLD) == 0 && !strstr(word, "://"))
         return true;
+    if (fnmatch("?(*.)settings*=*", word, FNM_EXTMATCH) == 0) /* the entry for the profile's change has them, masked */
+        return true;
     return fnmatch("--*passw*([!=])", previous, FNM_EXTMATCH) == 0 || strstr(word, "RICHTFEST-TICKET-") ||
            strstr(word, "AGE-SECRET-KEY-") || strchr(word, '\n');
 }

@@ -4,11 +4,13 @@
 #include "base/core/file.h"
 #include "base/core/paths.h"
 #include "base/http/report_queue.h"
+#include "installer/cli/apply.h"
 #include "installer/cli/frame.h"
 #include "installer/engine/cluster_apply.h"
 #include "installer/engine/delivery.h"
 #include "installer/engine/engine.h"
 #include "installer/engine/leave.h"
+#include "installer/engine/stored.h"
 #include "installer/live/live.h"
 #include "installer/run/audit_profile.h"
 #include "installer/run/inputs.h"
@@ -72,9 +74,9 @@ static int engage(struct rf_session *session, const struct options *options, con
 
 /* A member that loses its peers during a network change would reset itself. An unattended run moves no guests for
  * that; its step `uplink` refuses instead. */
-static int engage_guarded(struct rf_call *call, const rf_profile *profile, rf_error **err)
+static int engage_guarded(struct rf_call *call, const struct options *options, const rf_profile *profile,
+                          rf_error **err)
 {
-    const struct options *options = call->options;
     rf_autoleave struct rf_leave leave = {
         .profile = profile, .env = rf_call_env(call), .command = "richtfest apply", .node_lock = &call->node.lock};
     if (!options->unattended && rf_leave_needed() && rf_uplink_interrupts(profile) && rf_leave(&leave, false, err) < 0)
@@ -83,9 +85,8 @@ static int engage_guarded(struct rf_call *call, const rf_profile *profile, rf_er
 }
 
 /* Lets the next one on before the last reports are delivered, which may take a minute. */
-static int apply(struct rf_call *call, const rf_profile *profile)
+static int apply(struct rf_call *call, const struct options *options, const rf_profile *profile)
 {
-    const struct options *options = call->options;
     bool on_node = rf_exists(RF_STATE_PROFILE);
     rf_autoerror rf_error *error = NULL;
     struct rf_session *session =
@@ -94,14 +95,15 @@ static int apply(struct rf_call *call, const rf_profile *profile)
         rf_events_add(session->events, rf_sink_last_run(RF_STATE_LAST_RUN));
     if (on_node) /* what mdadm's monitor could not deliver; left there where that fails */
         rf_report_spool_move(RF_STATE_SPOOL_MD, RF_STATE_SPOOL, NULL);
-    if (!options->node && rf_delivery_verify_file(options->profile, profile, options->medium, &error) < 0)
+    if (!options->node && options->profile &&
+        rf_delivery_verify_file(options->profile, profile, options->medium, &error) < 0)
         return rf_call_end(call, error, NULL); /* neither its network settings nor its report.url are trusted */
     rf_live_network_profile(session, profile);
     rf_session_report(session, profile->node.id, profile->report.url,
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");
     if (on_node)
         rf_audit_profile("found the stored profile changed:");
-    int outcome = engage_guarded(call, profile, &error);
+    int outcome = engage_guarded(call, options, profile, &error);
     if (on_node && outcome >= 0)
         rf_profile_mark_applied();
     rf_lock_release(&call->node.lock);
@@ -142,6 +144,15 @@ static int check_replaced(const char *expected, rf_error **err)
     return rf_fail(err, RF_BAD_MACHINE, "the node's " RF_PROFILE_CHANGED "; review it with 'richtfest fleet pull'");
 }
 
+int rf_apply_edited(struct rf_call *call, const rf_profile *profile, const char *base, rf_error **err)
+{
+    rf_autofree char *what = rf_format("richtfest %s", call->command->name);
+    if (rf_node_lock(RF_RUN_DIR, what, &call->node.lock, NULL, err) < 0 ||
+        rf_stored_require_base(rf_call_runner(call), base, err) < 0 || rf_lockout_check(profile, err) < 0)
+        return -1;
+    return apply(call, &(struct options){.medium = RF_MEDIUM_DIR}, profile);
+}
+
 /* Two runs at once would take each other's half-made guests for their own. What is wrong with the profile is said without waiting; one that was
  * changed while this waited counts as it is now, or the run before would be undone. */
 static int apply_alone(struct rf_call *call, rf_error **err)
@@ -164,7 +175,7 @@ static int apply_alone(struct rf_call *call, rf_error **err)
     if (rf_profile_check_node(counts, RF_STATE_PROFILE, err) < 0 || rf_lockout_check(counts, err) < 0 ||
         (options->replaces && check_replaced(options->replaces, err) < 0))
         return -1;
-    return apply(call, counts);
+    return apply(call, options, counts);
 }
 
 const struct rf_subcommand rf_cmd_apply = {

@@ -16,7 +16,7 @@
 /* The rows rf_cmd_NAME, in the order of the help. */
 /* clang-format off */
 #define COMMANDS(X) \
-    X(new) X(check) X(profile_flatten) X(inventory) X(plan) X(apply) X(docs) X(manual) \
+    X(new) X(check) X(profile_set) X(profile_flatten) X(inventory) X(plan) X(apply) X(docs) X(manual) \
     X(install) X(image_build) X(image_customize) X(image_netboot) X(image_inspect) X(recipe_check) X(recipe_list) \
     X(recipe_seed) X(proxmox_answer) X(proxmox_vm) X(artefact_list) X(artefact_fetch) X(artefact_verify) \
     X(fleet_status) X(fleet_trust) X(fleet_ssh) X(fleet_plan) X(fleet_apply) X(fleet_pull) X(fleet_update) \
@@ -26,7 +26,9 @@
     X(pool_login) X(pool_start) X(pool_prune) X(pool_forget) X(verify_boot) X(image_import) X(root_list) \
     X(root_deploy) X(root_rollback) X(root_snapshot) X(root_prune) X(root_good) X(root_carry) X(md_event) X(may_start) \
     X(watch_guests) X(watch_logins) X(monitor) X(login_limit) X(uplink) X(state_export) X(takeover) X(front_switch) \
-    X(guest_list) X(guest_console) X(guest_start) X(guest_shutdown) X(guest_reboot) X(guest_snapshot) \
+    X(batch) \
+    X(guest_list) X(guest_add) X(guest_set) X(guest_remove) \
+    X(guest_console) X(guest_start) X(guest_shutdown) X(guest_reboot) X(guest_snapshot) \
     X(guest_rollback) X(guest_upgrade) X(guest_export) X(guest_inspect) X(guest_import) X(guest_cdrom) \
     X(guest_enroll_keys) X(guest_clone) X(guest_resize) X(guest_delete) X(guest_abandon) X(guest_move) \
     X(guest_replicate) X(guest_failover) X(guest_recover) X(guest_routes) \
@@ -122,7 +124,8 @@ static const char *synonym(const char *typed)
     static const char *const synonyms[][2] = {{"guest restore", "backup restore"}, {"guest backup", "backup run"},
                                               {"guest stop", "guest shutdown"},    {"guest restart", "guest reboot"},
                                               {"guest migrate", "guest move"},     {"user delete", "user retire"},
-                                              {"user remove", "user retire"},      {"ha status", "cluster status"}};
+                                              {"user remove", "user retire"},      {"ha status", "cluster status"},
+                                              {"guest create", "guest add"},       {"guest edit", "guest set"}};
     for (size_t i = 0; i < RF_COUNT(synonyms); i++)
         if (strcmp(typed, synonyms[i][0]) == 0)
             return synonyms[i][1];

@@ -73,3 +73,15 @@ int rf_print_qr_code(rf_runner *runner, const char *text, rf_error **err)
     explicit_bzero(result.out, result.out_size);
     return 0;
 }
+
+char *rf_ask(const char *question, unsigned seconds)
+{
+    fputs(question, stdout);
+    fflush(stdout);
+    const bool answered = poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, (int)seconds * 1000) > 0;
+    char *line = answered ? read_line() : rf_strdup("");
+    if (!answered || feof(stdin) || !isatty(STDIN_FILENO))
+        puts("");
+    line[strcspn(line, " ")] = '\0';
+    return line;
+}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* A secret that a person types or scans. */
+/* Answers and secrets that a person types or scans. */
 #pragma once
 
 #include "base/run/command.h"
@@ -10,3 +10,6 @@ char *rf_ask_secret(const char *prompt);
 
 /* Prints `text` as a QR code for a terminal. */
 int rf_print_qr_code(rf_runner *runner, const char *text, rf_error **err);
+
+/* Prints the question, and returns the answer's first word: empty if none comes in time. The caller frees it. */
+char *rf_ask(const char *question, unsigned seconds);

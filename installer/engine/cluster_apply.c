@@ -155,6 +155,13 @@ static int found_or_publish(struct rf_session *session, const rf_profile *profil
     return (founding ? found : publish)(session, model, options->keep, err);
 }
 
+int rf_cluster_publish_profile(struct rf_session *session, const rf_profile *profile, rf_error **err)
+{
+    const struct rf_site_options options = {
+        .medium = RF_MEDIUM_DIR, .target = RF_RUN_DIR "/target", .keep = RF_STATE_PROFILE};
+    return rf_exists(RF_CLUSTER_BUNDLE) ? found_or_publish(session, profile, &options, err) : 0;
+}
+
 static void note_own_sections(struct rf_session *session, const rf_profile *profile)
 {
     rf_autojson json_t *bundle = rf_cluster_bundle_read("", NULL);

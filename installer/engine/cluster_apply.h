@@ -17,3 +17,6 @@ int rf_cluster_before_apply(struct rf_session *session, const rf_profile *given,
 
 /* Has the sync service share the records that the run has written. */
 void rf_cluster_after_apply(struct rf_session *session);
+
+/* Only publishes and stores a complete profile. Does nothing on a standalone node. The caller holds the node lock. */
+int rf_cluster_publish_profile(struct rf_session *session, const rf_profile *profile, rf_error **err);

@@ -88,3 +88,11 @@ int rf_read_machine(const char *path, rf_machine **ret_machine, rf_error **err)
     *ret_machine = RF_STEAL(machine);
     return 0;
 }
+
+rf_profile *rf_check_profile_file(const char *path, const char *text, rf_problems *problems)
+{
+    rf_autoprofile rf_profile *profile = rf_profile_parse_file(path, text, strlen(text), problems);
+    if (profile)
+        check_beyond_schema(profile, problems);
+    return problems->count == 0 ? RF_STEAL(profile) : NULL;
+}

@@ -12,6 +12,9 @@ int rf_read_profile(const char *path, rf_profile **ret_profile, rf_problems *pro
 /* The same from a text that is already there. */
 rf_profile *rf_check_profile(const char *name, const char *text, size_t size, rf_problems *problems);
 
+/* The same for a text that is meant for the file `path`, and may include others. */
+rf_profile *rf_check_profile_file(const char *path, const char *text, rf_problems *problems);
+
 /* An installation with the example key would lock everybody out: a problem for whoever installs, not for `check`. */
 void rf_check_example_key(const rf_profile *profile, rf_problems *problems);
 

@@ -17,14 +17,37 @@ static char *directory_of(const rf_node_model *model)
     return rf_format("%s" RF_CLONE_DIR, model->root);
 }
 
+static int require_foreign(const struct rf_node_guest *source, rf_error **err)
+{
+    if (rf_guest_foreign(source) && !source->recipe->fetch.installer)
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s has its address, accounts and certificates on its disk, so a second one would "
+                   "conflict with it; use --trial for an isolated copy",
+                   source->asked->name);
+}
+
+static int require_system(const struct rf_node_guest *source, rf_error **err)
+{
+    return rf_guest_settled(source) ? 0 : rf_fail(err, RF_FAILED, "%s has no system to copy yet", source->asked->name);
+}
+
+int rf_clone_check_new(const struct rf_node_guest *source, const char *name, rf_error **err)
+{
+    if (require_foreign(source, err) < 0 || require_system(source, err) < 0 ||
+        rf_require(source->node, source->asked->name, RF_DO_CLONE, err) < 0)
+        return -1;
+    if (rf_node_has_images(source->node, name) || rf_cluster_entry(source->node->cluster, name).recorded)
+        return rf_fail(err, RF_FAILED, "a former guest %s still has its disks; choose another name, or delete it first",
+                       name);
+    return 0;
+}
+
 int rf_clone_check(const struct rf_node_guest *source, const struct rf_node_guest *copy, rf_error **err)
 {
     const char *from = source->asked->name, *to = copy->asked->name;
-    if (!rf_guest_foreign(source) || source->recipe->fetch.installer)
-        return rf_fail(err, RF_FAILED,
-                       "%s has its address, accounts and certificates on its disk, so a second one would "
-                       "conflict with it; use --trial for an isolated copy",
-                       from);
+    if (require_foreign(source, err) < 0)
+        return -1;
     if (rf_require(copy->node, to, RF_DO_CLONE_INTO, err) < 0)
         return -1;
     if (rf_guest_settled(copy) || !rf_disks_blank(copy))
@@ -47,9 +70,7 @@ int rf_clone_reserve(const rf_node_model *model, struct rf_lock *ret_lock, rf_er
 
 int rf_clone_begin(const struct rf_node_guest *source, struct rf_lock *ret_lock, rf_error **err)
 {
-    if (!rf_guest_settled(source))
-        return rf_fail(err, RF_FAILED, "%s has no system to copy yet", source->asked->name);
-    return rf_clone_reserve(source->node, ret_lock, err);
+    return require_system(source, err) < 0 ? -1 : rf_clone_reserve(source->node, ret_lock, err);
 }
 
 int rf_clone_export(rf_runner *runner, const struct rf_node_guest *source, char **ret_omitted, rf_error **err)

@@ -12,6 +12,9 @@
 /* Fails unless the disks of `source` may become those of `copy`. */
 int rf_clone_check(const struct rf_node_guest *source, const struct rf_node_guest *copy, rf_error **err);
 
+/* The same for a guest `name` that is not in the profile yet. */
+int rf_clone_check_new(const struct rf_node_guest *source, const char *name, rf_error **err);
+
 /* Takes the lock that allows one clone at a time, and empties the directory, which a killed clone may have left. */
 int rf_clone_reserve(const rf_node_model *model, struct rf_lock *ret_lock, rf_error **err);
 

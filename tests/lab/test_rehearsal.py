@@ -15,6 +15,7 @@ import time
 import pytest
 
 from rehearsal_admin import revoke_an_admin
+from rehearsal_edit import change_the_crm
 from rehearsal_emulated import emulated, roll_back_the_controller, send_a_large_request, use_the_kernels_mounts
 from rehearsal_fleet import manage_from_a_workstation
 from rehearsal_import import import_and_retire
@@ -504,6 +505,10 @@ def test_an_interrupted_restore_of_the_crm_resumes_and_revives_no_session(node, 
 @pytest.mark.core
 def test_a_bug_report_has_no_secret(node, office, backed_up):
     write_a_bug_report(node, office)
+
+
+def test_the_crm_is_kept_off_and_starts_again_with_more_memory(node, office, party):
+    change_the_crm(node, office, PARTY)
 
 
 def test_the_crm_is_restored_live_and_keeps_new_records(node, office):

@@ -2,6 +2,7 @@
 /* richtfest guest clone: takes the claims for the parts of postinstall/operations/clone.h. */
 #include "base/core/paths.h"
 #include "installer/cli/frame.h"
+#include "installer/engine/stored.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/operations/clone.h"
 #include "postinstall/operations/trial.h"
@@ -65,11 +66,50 @@ static int check(struct rf_call *call)
     return call->count == (options->trial ? 1 : 2) ? 0 : rf_wrong_words(call);
 }
 
+/* The copy leaves out what only one guest may have, and starts without HA or replication. */
+static int add_entry(struct rf_call *call, const struct rf_node_guest *source, const char *name, rf_error **err)
+{
+    static const char *const omitted[] = {"address",   "mac",  "lan.address", "lan.gateway",   "lan.router",   "ha",
+                                          "replicate", "node", "state",       "settings.uuid", "settings.host"};
+    const rf_profile *profile = source->node->profile;
+    rf_autoedits struct rf_edits edits = {0};
+    rf_autofree char *path = rf_format("guests[%s]", source->asked->name);
+    rf_autonode rf_node *entry = rf_alloc(sizeof(*entry));
+    rf_node_assign(entry, rf_node_find(profile->document, path));
+    rf_node_assign((rf_node *)rf_node_child(entry, "name"), &(rf_node){.text = (char *)name, .plain = true});
+    rf_edits_add(&edits, RF_EDIT_APPEND, "guests", entry);
+    for (size_t i = 0; i < RF_COUNT(omitted); i++) {
+        rf_autofree char *key = rf_format("guests[%zu].%s", profile->guests_count, omitted[i]);
+        rf_edits_add(&edits, RF_EDIT_UNSET, key, NULL);
+    }
+    rf_autofree char *home = rf_format("guests[%zu].node", profile->guests_count);
+    if (profile->cluster.id)
+        rf_edits_add(&edits, RF_EDIT_SET, home, &(rf_node){.text = profile->node.id, .plain = true});
+    return rf_stored_edit(rf_call_env(call), &edits, err) < 0 ? rf_wrap(err, "cannot add %s to the profile", name) : 0;
+}
+
+static int add_if_missing(struct rf_call *call, rf_error **err)
+{
+    const char *from = call->words[0], *to = call->words[1];
+    rf_autoonnode struct rf_on_node node = {0};
+    if (!to || rf_node_guest_named(call->node.model, to))
+        return 0;
+    if (rf_on_node_open_alone(&node, "richtfest guest clone", err) < 0)
+        return -1;
+    const struct rf_node_guest *source = rf_find_guest(node.model, from, RF_HINT_LIST, err);
+    if (!source || rf_clone_check_new(source, to, err) < 0 || add_entry(call, source, to, err) < 0)
+        return -1;
+    rf_on_node_close(&call->node);
+    return rf_on_node_open(&call->node, err);
+}
+
 static int run(struct rf_call *call, rf_error **err)
 {
     const char *from = call->words[0], *to = call->words[1];
     rf_runner *runner = rf_call_runner(call);
     rf_autolock struct rf_lock lock = {0};
+    if (add_if_missing(call, err) < 0)
+        return -1;
     const struct rf_node_guest *source = rf_find_guest(call->node.model, from, RF_HINT_ADD, err);
     const struct rf_node_guest *copy = source && to ? rf_find_guest(call->node.model, to, RF_HINT_ADD, err) : NULL;
     if (!source || (to && (!copy || rf_clone_check(source, copy, err) < 0)) || rf_clone_begin(source, &lock, err) < 0)
@@ -81,13 +121,14 @@ static int run(struct rf_call *call, rf_error **err)
 const struct rf_subcommand rf_cmd_guest_clone = {
     RF_COMMAND("guest clone", "GUEST (NEW | --trial)", run),
     .summary = "copy a guest, for good or for an isolated trial",
-    .help = "NEW is a guest of the profile that has no disk yet; GUEST has the recipe 'custom' or 'image'. A trial "
-            "includes\n"
-            "a copy of the domain controller, and reaches nothing else. Snapshots and TPM state are not copied.\n",
+    .help =
+        "GUEST has the recipe 'custom' or 'image'. NEW is added to the profile, unless it is there without a disk.\n"
+        "A trial includes a copy of the domain controller, and reaches nothing else.\n"
+        "Snapshots and TPM state are not copied.\n",
     RF_OPTIONS(RF_FLAG(trial, "trial", "start an isolated, temporary copy of any guest instead")),
     .words = {1, 2, "expected a guest, and either a new guest or --trial"},
     .check = check,
     .access = RF_ACCESS_OPEN,
-    .effects = RF_READS_GUEST | RF_CHANGES_GUEST | RF_CHANGES_POWER,
+    .effects = RF_READS_GUEST | RF_CHANGES_GUEST | RF_CHANGES_POWER | RF_CHANGES_NODE,
     .outlives_session = true,
 };

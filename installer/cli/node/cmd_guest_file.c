@@ -4,6 +4,7 @@
 #include "base/core/units.h"
 #include "base/run/command.h"
 #include "installer/cli/frame.h"
+#include "installer/engine/stored.h"
 #include "postinstall/admission/require.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/data_disk.h"
@@ -82,6 +83,26 @@ static int check_resize(struct rf_call *call)
     return rf_parse_size(call->words[1], &options->bytes, &call->error);
 }
 
+/* The disk has its size whatever becomes of this, so a failure is only a warning. */
+static void record_size(struct rf_call *call, const char *name, const char *size)
+{
+    const struct options *options = call->options;
+    const struct rf_node_guest *guest = rf_node_guest_named(call->node.model, name);
+    rf_autoedits struct rf_edits edits = {0};
+    rf_autoerror rf_error *error = NULL;
+    rf_autofree char *key = options->index ? rf_format("data_disks[%zu].size", options->index - 1) : rf_strdup("disk");
+    rf_autofree char *path = rf_format("guests[%s].%s", name, key);
+    if (!guest || options->index >= rf_guest_disk_count(guest) ||
+        rf_guest_disk_bytes(guest, options->index) >= options->bytes)
+        return;
+    rf_edits_add(&edits, RF_EDIT_SET, path, &(rf_node){.text = (char *)size, .plain = true});
+    rf_autofree char *why = rf_stored_edit(rf_call_env(call), &edits, &error) < 0 ? rf_error_text(error) : NULL;
+    if (why)
+        fprintf(stderr,
+                "richtfest: warning: the profile still has the former size: %s\nrun: richtfest guest set %s '%s=%s'\n",
+                why, name, key, size);
+}
+
 static int resize(struct rf_call *call, rf_error **err)
 {
     const struct options *options = call->options;
@@ -92,15 +113,17 @@ static int resize(struct rf_call *call, rf_error **err)
                                       err) < 0)
             return -1;
         printf("to use the new space, grow the partition and the file system inside the guest\n"
-               "disk %zu of %s is now %s; set its size in `data_disks` to match\n",
+               "disk %zu of %s is now %s\n",
                options->index + 1, guest, size);
+        record_size(call, guest, size);
         return 0;
     }
     if (rf_guest_resize(rf_call_runner(call), call->node.model, guest, options->bytes, &note, err) < 0)
         return -1;
     if (note)
         printf("%s\n", note);
-    printf("the disk of %s is now %s; set `disk: %s` in the profile to match\n", guest, size, size);
+    printf("the disk of %s is now %s\n", guest, size);
+    record_size(call, guest, size);
     return 0;
 }
 
@@ -109,7 +132,7 @@ const struct rf_subcommand rf_cmd_guest_resize = {
     .summary = "enlarge a guest's disk, even while it is running",
     .help = "SIZE requires a unit, as in \"80 GB\". A running guest is asked to use the new space at once; the command "
             "reports\n"
-            "if it does not. Set memory and cores in the profile.\n",
+            "if it does not. The size is written to the profile. 'richtfest guest set' changes memory and cores.\n",
     RF_OPTIONS(RF_TEXT(disk, "disk", "NUMBER", "enlarge this disk; data disks start at 2")),
     .words = {2, 2, "expected a guest and a size"},
     .check = check_resize,

@@ -2,6 +2,7 @@
 /* richtfest guest recover. */
 #include "base/core/units.h"
 #include "installer/cli/frame.h"
+#include "installer/cli/prompt.h"
 #include "installer/jobs/recover_choice.h"
 #include "installer/run/audit.h"
 #include "postinstall/cluster/bundle.h"
@@ -10,7 +11,6 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/recovery/rule.h"
 
-#include <poll.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
@@ -257,20 +257,13 @@ static int ask(const struct guests *guests, rf_error **err)
 {
     const json_t *only = guests->count == 1 ? json_array_get(guests->found, 0) : NULL;
     const size_t plans = json_array_size(json_object_get(only, "plans"));
-    char line[32] = "";
     if (guests->off)
         printf("%s does not answer. It must be powered off, or its guests would run twice. Go on only if it is.\n",
                guests->off);
-    if (plans > 1)
-        printf("No disk is deleted. Run plan %s? Anything else cancels: ", plans > 2 ? "1, 2 or 3" : "1 or 2");
-    else
-        fputs("No disk is deleted. Run this plan? [y/N] ", stdout);
-    fflush(stdout);
-    const bool answered =
-        poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, ANSWER_MINUTES * 60 * 1000) > 0;
-    if (!answered || !fgets(line, sizeof(line), stdin) || !isatty(STDIN_FILENO))
-        puts("");
-    line[strcspn(line, " \r\n")] = '\0';
+    rf_autofree char *numbered =
+        rf_format("No disk is deleted. Run plan %s? Anything else cancels: ", plans > 2 ? "1, 2 or 3" : "1 or 2");
+    rf_autofree char *line =
+        rf_ask(plans > 1 ? numbered : "No disk is deleted. Run this plan? [y/N] ", ANSWER_MINUTES * 60);
     if (!strcasecmp(line, "y") || !strcasecmp(line, "yes"))
         return 0;
     return line[0] >= '1' && !line[1] && (size_t)(line[0] - '1') < plans

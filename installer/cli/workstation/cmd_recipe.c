@@ -3,17 +3,29 @@
 #include "installer/cli/frame.h"
 #include "postinstall/catalog/recipe.h"
 
+static json_t *setting_json(const struct rf_recipe_setting *setting)
+{
+    return json_pack("{s:s,s:s,s:b,s:s*,s:s*,s:O*,s:O*}", "name", setting->name, "type", setting->type->name,
+                     "required", setting->required, "title", setting->title, "example", setting->type->example,
+                     "default", setting->fallback, "choices", setting->choices);
+}
+
+static json_t *size_json(const struct rf_recipe_size *size)
+{
+    return json_pack("{s:i,s:I,s:I}", "cores", (int)size->cores, "memory", (json_int_t)size->memory, "disk",
+                     (json_int_t)size->disk);
+}
+
 static json_t *recipe_json(const rf_recipe *recipe)
 {
     static const char *const directory[] = {"none", "optional", "required"};
     json_t *settings = json_array();
     for (size_t i = 0; i < recipe->settings_count; i++)
-        json_array_append_new(settings,
-                              json_pack("{s:s,s:s,s:b}", "name", recipe->settings[i].name, "type",
-                                        recipe->settings[i].type->name, "required", recipe->settings[i].required));
-    return json_pack("{s:s,s:s,s:s,s:b,s:b,s:o}", "name", recipe->name, "title", recipe->title, "directory",
+        json_array_append_new(settings, setting_json(&recipe->settings[i]));
+    return json_pack("{s:s,s:s,s:s,s:b,s:b,s:o,s:b,s:o,s:o}", "name", recipe->name, "title", recipe->title, "directory",
                      directory[recipe->wants_directory], "domain_controller", recipe->serves_directory, "published",
-                     recipe->publish.host != NULL, "settings", settings);
+                     recipe->publish.host != NULL, "settings", settings, "own_system", recipe->fetch.manual, "defaults",
+                     size_json(&recipe->defaults), "minimums", size_json(&recipe->minimums));
 }
 
 static int check(struct rf_call *call, rf_error **err)

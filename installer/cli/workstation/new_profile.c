@@ -7,6 +7,7 @@
 #include "installer/cli/json_output.h"
 #include "postinstall/catalog/recipe.h"
 #include "profiles/schema/patterns_upkeep.h"
+#include "profiles/yaml/yaml.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -233,23 +234,28 @@ static void clear(struct guests *guests)
     free(guests->items);
 }
 
+static void load_recipe(struct guest *guest)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    if (!strchr(guest->recipe_name, '/'))
+        guest->recipe = rf_recipe_load(rf_recipes_dir(), guest->recipe_name, &ignored);
+    guest->windows = !guest->recipe && strcmp(guest->recipe_name, WINDOWS) == 0;
+    if (guest->windows) {
+        guest->recipe_name = WINDOWS_RECIPE;
+        guest->recipe = rf_recipe_load(rf_recipes_dir(), WINDOWS_RECIPE, &ignored);
+    }
+}
+
 /* Borrows `list`, and cuts it into its words. */
 static int parse_guests(char *list, struct guests *guests, rf_error **err)
 {
-    rf_autoproblems rf_problems ignored = {0};
     for (char *word; (word = strsep(&list, ", "));) {
         if (!*word)
             continue;
         struct guest *guest = rf_array_add(&guests->items, &guests->count, sizeof(*guest));
         guest->name = strsep(&word, "=");
         guest->recipe_name = word ? word : guest->name;
-        if (!strchr(guest->recipe_name, '/'))
-            guest->recipe = rf_recipe_load(rf_recipes_dir(), guest->recipe_name, &ignored);
-        guest->windows = !guest->recipe && strcmp(guest->recipe_name, WINDOWS) == 0;
-        if (guest->windows) {
-            guest->recipe_name = WINDOWS_RECIPE;
-            guest->recipe = rf_recipe_load(rf_recipes_dir(), WINDOWS_RECIPE, &ignored);
-        }
+        load_recipe(guest);
         if (!guest->recipe)
             continue;
         const char *setting = underivable_setting(guest->recipe);
@@ -288,6 +294,8 @@ static void put_settings(char **text, const struct guest *guest, bool in_domain,
         if (!setting->required && !example)
             continue;
         rf_autofree char *value = derive(setting, guest->name, domain), *key = rf_format("      %s: ", setting->name);
+        if (setting->required && !value)
+            continue;
         rf_append(&lines, "      # %.*s\n", (int)strcspn(setting->title, "\r\n"), setting->title);
         if (setting->required)
             put(&lines, key, value);
@@ -347,14 +355,59 @@ static void put_lan(char **text, const struct rf_new_answers *answers, unsigned 
               (int)strcspn(prefix, ","), prefix);
 }
 
+static const char *domain_of(const char *hostname)
+{
+    const char *dot = strchr(hostname, '.');
+    return dot && strchr(dot + 1, '.') ? dot + 1 : hostname;
+}
+
+/* The first domain controller, or else the first existing domain; or NULL. */
+static const char *controller_of(const rf_profile *profile)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    for (const struct rf_guest *guest = profile->guests; guest && guest < profile->guests + profile->guests_count;
+         guest++) {
+        rf_autorecipe rf_recipe *recipe =
+            guest->recipe ? rf_recipe_load(rf_recipes_dir(), guest->recipe, &ignored) : NULL;
+        if (recipe && recipe->serves_directory && guest->state == RF_STATE_RUNNING)
+            return guest->name;
+    }
+    return profile->directories_count ? profile->directories[0].name : NULL;
+}
+
+rf_node *rf_new_guest(const rf_profile *profile, const char *name, const char *recipe_name, const char *bridge)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    struct guest guest = {.name = name, .recipe_name = recipe_name};
+    rf_autofree char *text = NULL;
+    load_recipe(&guest);
+    rf_autorecipe rf_recipe *recipe = guest.recipe;
+    put_guest(&text, &guest, controller_of(profile), domain_of(profile->node.hostname ?: ""));
+    if (bridge)
+        put(&text, "    bridge: ", bridge);
+    if (bridge && recipe && serves_pcs(&guest))
+        rf_append(&text, "    lan: {open: recipe}\n");
+    rf_autonode rf_node *list = rf_yaml_read("", text, strlen(text), &ignored);
+    rf_node *entry = rf_alloc(sizeof(*entry));
+    rf_node_assign(entry, list ? list->children : &(rf_node){.kind = RF_NODE_MAP});
+    return entry;
+}
+
+bool rf_new_needs_system(const char *recipe_name)
+{
+    struct guest guest = {.recipe_name = recipe_name};
+    load_recipe(&guest);
+    rf_autorecipe rf_recipe *recipe = guest.recipe;
+    return recipe && recipe->fetch.manual;
+}
+
 static int put_guests(char **text, const struct rf_new_answers *answers, rf_error **err)
 {
     rf_autofree char *list = is_given(answers->guests) ? rf_spell_lower(answers->guests) : NULL;
     RF_CLEANUP(clear) struct guests guests = {0};
     if (parse_guests(list, &guests, err) < 0)
         return -1;
-    const char *dot = strchr(answers->hostname, '.');
-    const char *domain = dot && strchr(dot + 1, '.') ? dot + 1 : answers->hostname;
+    const char *domain = domain_of(answers->hostname);
     rf_append(text, "\n# The virtual machines. `richtfest recipe list` shows the recipes.\n%s",
               guests.count ? "guests:\n" : "# guests:\n#   - name: vm1\n#     recipe: debian\n");
     for (unsigned i = 0, bridged = 0; i < guests.count; i++) {

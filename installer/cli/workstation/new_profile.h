@@ -3,6 +3,8 @@
 #pragma once
 
 #include "base/core/error.h"
+#include "profiles/schema/profile.h"
+#include "profiles/yaml/node.h"
 
 #include <stdbool.h>
 
@@ -33,3 +35,10 @@ bool rf_new_has_lan(const struct rf_new_answers *answers);
 /* The IPv4 address that is `count` after the one that `text` begins with; NULL if there is none. The caller frees
  * it. */
 char *rf_new_address_after(const char *text, unsigned count);
+
+/* The entry that such a profile would have for a further guest of `profile`. `bridge` may be NULL. It is not
+ * validated. The caller frees it. */
+rf_node *rf_new_guest(const rf_profile *profile, const char *name, const char *recipe_name, const char *bridge);
+
+/* Whether a guest of this recipe waits for an ISO or an import. */
+bool rf_new_needs_system(const char *recipe_name);

@@ -1,0 +1,162 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The commands that edit the profile, and the plan's account of a change, on container nodes."""
+
+import json
+import time
+
+import pytest
+
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.pooled_site import richtfest
+from richtfest_lab.operations import recovery_site
+
+COMMENT = "# Grüße: this line stays\n"
+
+
+@pytest.fixture(scope="module")
+def node(program, tmp_path_factory):
+    with recovery_site.opened(tmp_path_factory.mktemp("edit"), program, {"box": recovery_site.guest()}, alone=True,
+                              with_pool=()) as site:
+        with site.nodes[1].path(f"{STATE}/profile.yaml").open("a") as profile:
+            profile.write(COMMENT)
+        yield site.nodes[1]
+
+
+def stored(node):
+    return node.path(f"{STATE}/profile.yaml").read_text()
+
+
+def document(node, words):
+    return json.loads(node.run("sh", "-c", f"richtfest {words} --json 2>/dev/null", check=False).stdout)
+
+
+def steps_left(node):
+    return [step["id"] for step in document(node, f"plan {STATE}/profile.yaml") if not step["done"]]
+
+
+def edit(node, words):
+    said = richtfest(node, f"{words} --yes")
+    assert steps_left(node) == []
+    return said
+
+
+def problems(node, name="box"):
+    return {one["key"]: one["message"] for one in document(node, "status")["problems"] if name in one["key"]}
+
+
+def defined(node, path):
+    return node.virsh("dumpxml", "--inactive", "--xpath", f"//{path}", "box")
+
+
+@pytest.mark.core
+def test_less_retention_is_planned_and_needs_confirmation(node):
+    before = stored(node)
+    node.path("/root/new.yaml").write_text(richtfest(node, "profile set backup.keep.daily=1 --print"))
+    said = richtfest(node, "plan /root/new.yaml")
+    assert "backup.keep.daily: 7 (default) -> 1" in said and "deletes older backups" in said
+    assert "Nothing to do" not in said and "deletes older" in document(node, "plan /root/new.yaml")[0]["destroys"]
+    for option, answer in (("--yes", ""), ("", "y\n"), ("--accept-risks --yes --replaces 00", "")):
+        done = node.run("sh", "-c", f"richtfest profile set backup.keep.daily=1 {option}", input=answer, check=False)
+        assert done.returncode == 2 and stored(node) == before
+    richtfest(node, "apply /root/new.yaml")  # scripts are not asked
+    edit(node, "profile set backup.keep=")
+    assert stored(node) == before
+
+
+@pytest.mark.core
+def test_a_profile_that_changes_during_the_question_is_not_overwritten(node):
+    asking = node.spawn("richtfest", "guest", "set", "box", "weight=300")
+    next(line for line in asking.stdout if "Set resource limits" in line)
+    edit(node, "guest set box weight=200")
+    assert "has changed meanwhile" in asking.communicate("y\n")[0] and asking.returncode == 2
+    assert "weight: 200" in stored(node) and "200" in defined(node, "cputune")
+
+
+@pytest.mark.core
+def test_a_change_by_hand_is_reported_and_undone_or_kept(node):
+    by_hand = "setmaxmem box 256M --config; setmem box 256M --config"
+    node.virsh(by_hand)
+    assert "guest set box memory=256MiB" in problems(node)["watch/box/drift"]
+    richtfest(node, "apply --node --unattended")
+    assert "262144" in defined(node, "memory")
+    refused = richtfest(node, "guest set box settings.clock=local --yes", check=False)
+    assert "guests[box].memory: 256 MiB -> 128 MiB" in refused and "add --accept-risks" in refused
+    richtfest(node, "apply --node")
+    assert "131072" in defined(node, "memory") and not problems(node)
+    node.virsh(by_hand)
+    edit(node, "guest set box memory=256MiB")
+    assert "262144" in defined(node, "memory") and not problems(node)
+
+
+@pytest.mark.core
+def test_a_stopped_guest_stays_off_without_alerts_and_is_backed_up(node):
+    edit(node, "guest set box state=stopped")
+    for words in ("apply --node", "watch-guests", "watch-guests", "watch-guests", "backup run box"):
+        richtfest(node, words)
+    assert node.virsh("domstate", "box") == "shut off" and "box" not in node.virsh("list", "--all", "--autostart")
+    (guest,) = document(node, "status")["guests"]["guests"]
+    assert guest["stopped"] and not guest["healthy"] and not problems(node)
+
+    assert "next apply shuts box down" in richtfest(node, "guest start box")
+    assert "state=running" in problems(node)["watch/box/drift"]
+    richtfest(node, "guest shutdown box --force")
+    richtfest(node, "apply --node --unattended")
+    node.path(f"{STATE}/profile.yaml").write_text(richtfest(node, "guest set box state= --print"))
+    richtfest(node, "apply --node --unattended")
+    assert node.virsh("domstate", "box") == "running" and "box" in node.virsh("list", "--all", "--autostart")
+
+
+@pytest.mark.core
+def test_resize_and_clone_update_the_profile(node):
+    richtfest(node, "guest resize box 2GiB")
+    richtfest(node, "guest resize box 3GiB --disk 2")
+    assert "disk: 2GiB, data_disks: [{size: 3GiB}]" in stored(node) and steps_left(node) == []
+    before = stored(node)
+    assert "cannot remove the disk" in richtfest(node, "guest set box data_disks= --yes --accept-risks", check=False)
+    assert "cannot add" in richtfest(node, "guest clone box Not_A_Name", check=False) and stored(node) == before
+    richtfest(node, "guest clone box twin")
+    richtfest(node, "apply --node")
+    assert node.virsh("domstate", "twin") == "running" and steps_left(node) == []
+    richtfest(node, "guest shutdown twin --force")
+    assert "guest delete twin" in edit(node, "guest remove twin --accept-risks") and stored(node) == before
+    assert "still has its disks" in richtfest(node, "guest clone box twin", check=False) and stored(node) == before
+    assert stored(node).endswith(COMMENT)
+
+
+@pytest.mark.core
+def test_a_guest_has_its_own_schedule(node):
+    def backups():
+        richtfest(node, "backup due")
+        return sum(backup.get("guest") == "box" for backup in document(node, "backup list"))
+
+    earlier = time.strftime("%H:%M", time.gmtime(time.time() - 8 * 3600))
+    edit(node, f"profile set backup.every=24h backup.at={earlier}")
+    count, record = backups(), node.path(f"{STATE}/backup/jobs/backup.box.json")
+    last = json.loads(record.read_text())
+    last["success"]["time"] -= 2 * 3600
+    record.write_text(json.dumps(last))
+    assert backups() == count
+    edit(node, "guest set box backup.every=1h")
+    assert backups() == count + 1
+
+
+@pytest.mark.long
+def test_any_member_stops_and_starts_a_guest(program, tmp_path):
+    def expect(state):
+        richtfest(n1, "cluster sync")
+        richtfest(n1, "apply --node --unattended")
+        wait_for(lambda: n1.virsh("domstate", "box") == state, state)
+
+    with recovery_site.opened(tmp_path, program, {"box": recovery_site.guest()}, with_pool=()) as site:
+        n1, n2 = site.nodes[1], site.nodes[2]
+        richtfest(n2, "guest set box state=stopped --yes")
+        expect("shut off")
+        assert [guest["stopped"] for guest in document(n2, "status --cluster")["guests"]] == [True]
+        richtfest(n2, "guest set box state= --yes")
+        expect("running")
+        richtfest(n1, "guest resize box 2GiB")
+        richtfest(n2, "cluster sync")
+        assert "2GiB" in stored(n2) and steps_left(n1) == []
+        richtfest(n2, "guest add new --recipe custom --yes")
+        assert "node: n2" in stored(n2)
