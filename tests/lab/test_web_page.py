@@ -64,7 +64,7 @@ def check_disk_replacement(node, page, lab):
     node.machine.plug(Disk("d2", **drill.NEW))
     page.click("Accept disk")
     page.expect("dialog", "RF-D2")
-    page.click("I have checked what is overwritten")
+    page.click("I have read the warnings")
     page.click("Apply")
     page.finish()
     page.wait(lambda: "Missing" not in page.text("#disks") and "RF-D2" in page.text("#disks"), "the new member")

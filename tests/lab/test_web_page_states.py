@@ -158,7 +158,7 @@ def test_a_replacement_disk_is_added_only_after_consent_to_that_disk(visit):
     for seen in ("V6K9NEW1", "The plan has changed"):
         page.expect("dialog", seen)
         assert changes(page) == []
-        page.click("I have checked what is overwritten")
+        page.click("I have read the warnings")
         page.click("Apply")
     page.finish()
     assert changes(page) == ["apply --json --node"]
@@ -317,9 +317,9 @@ def test_a_profile_is_checked_planned_and_applied(visit):
                 "- # by a colleague")
     assert page.text("#plan") == "Define guest crm" and not page.button("Apply") and changes(page) == []
     picture(page, "plan")
-    page.click("I have checked what is overwritten")
+    page.click("I have read the warnings")
     page.click("Apply")
-    assert "the profile is applied" in page.finish() and changes(page) == ["apply --json -"]
+    assert "the profile is applied" in page.finish() and changes(page) == [f"apply --json --replaces {'a' * 64} -"]
     applied = page.script("return site.calls.find(call => call.changes).input")
     assert applied == samples.PROFILE.replace("4 GiB", "6 GiB")
     page.click("Discard changes")

@@ -90,6 +90,16 @@ class Page:
     def type(self, text):
         self.element("dialog input[type=text]").send_keys(text)
 
+    def fill(self, values: dict[str, str]) -> None:
+        """Types into a form's fields, by their keys, and unfolds their sections."""
+        for key, value in values.items():
+            field = self.element(f"dialog [name='{key}']")
+            self.script("arguments[0].closest('details:not([open])')?.firstChild.click()", field)
+            if field.tag_name == "select":
+                field.find_element("css selector", f"option[value='{value}']").click()
+            else:
+                field.send_keys("\ue009a\ue000\ue003" + value)  # Ctrl+A, Backspace
+
     def edit(self, old, new):
         """Replaces text in the profile editor."""
         self.element("textarea")

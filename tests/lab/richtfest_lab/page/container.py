@@ -112,9 +112,11 @@ def session():
 
 
 @contextlib.contextmanager
-def page_node(folder, program):
+def page_node(folder, program, prepare=lambda node: None):
+    """`prepare` gets the node before it starts."""
     shutil.rmtree(folder, ignore_errors=True)
     with contextlib.closing(PageNode(folder, program)) as node:
+        prepare(node)
         node.start()
         yield node
     shutil.rmtree(folder)

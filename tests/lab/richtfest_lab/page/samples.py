@@ -105,7 +105,7 @@ def healthy():
                    event(5 * HOUR, "done", "update", "Install updates", "updated libssl3t64, openssl"),
                    event(HOUR, "done", "snapshot/crm", "Guest crm", "crm: snapshot before-upgrade")],
         "audit": [{"time": NOW - HOUR, "admin": "anna", "message": "richtfest guest snapshot crm"}],
-        "profile": {"text": PROFILE},
+        "profile": {"text": PROFILE, "sha256": "a" * 64, "values": {"node": {"admins": [{"name": "anna"}]}}},
         "snapshots": [{"name": "before-upgrade", "taken": NOW - HOUR}],
         "backups": [{"id": f"{0x4f2a91c7 + day:x}" * 8, "time": NOW - (7 + 24 * day) * HOUR, "size": 12 * 10**9,
                      "guest": "crm"} for day in (1, 0)],

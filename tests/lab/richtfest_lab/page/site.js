@@ -35,18 +35,32 @@ async function answer(call, take) {
     return { status: refused ? 1 : data.healthy === false ? 3 : 0, output, message: "" };
 }
 
+/** As `richtfest batch` does. */
+async function answerAll(batch, take) {
+    let result;
+    for (const command of JSON.parse(batch.input)) {
+        const call = { ...batch, ...command };
+        site.calls.push(call);
+        if ((result = await answer(call, take)).status)
+            break;
+    }
+    return result;
+}
+
 cockpit.spawn = (argv, options) => {
     const call = { words: argv.slice(argv.indexOf("/usr/bin/richtfest") + 1), superuser: options.superuser,
                    changes: argv.includes("setsid") };
+    const batch = call.words[0] === "batch";
     let take;
-    site.calls.push(call);
+    if (!batch)
+        site.calls.push(call);
     return {
         input(text) {
             call.input = text;
             return this;
         },
         stream(callback) { take = callback; },
-        then: (done, failed) => answer(call, take).then(({ status, output, message }) =>
+        then: (done, failed) => (batch ? answerAll : answer)(call, take).then(({ status, output, message }) =>
             status ? failed({ problem: null, exit_status: status, message }, output) : done(output, message)),
     };
 };

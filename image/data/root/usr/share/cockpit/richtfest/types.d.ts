@@ -33,6 +33,7 @@ interface Guest {
     stale?: boolean; checked?: number; published?: string; certificate_warning?: string; restart_needed?: boolean;
     waiting?: string[]; ha?: { protected: boolean; detail?: string };
     joins?: string; directory?: string; application?: string; router?: boolean; trial?: boolean;
+    stopped?: boolean; drift?: Record<string, { actual: string; profile: string }>;
 }
 /** `node` is set for a guest on another cluster member. */
 interface PlacedGuest extends Guest { node?: string }
@@ -92,12 +93,21 @@ interface Snapshot { name: string; taken: number; description?: string | null }
 interface LiveRestore { guest: string; done?: number; total?: number; seconds_left?: number; problem?: string }
 interface AuditEntry { time: number; admin: string; message: string; key?: string; source?: string; gap?: boolean }
 interface Backup { id: string; time: number; size: number; guest?: string; other_disk?: boolean; future?: boolean }
-interface Step { id: string; title: string; destroys: string | null; done: boolean }
+interface Change { key: string; old: string | null; new: string | null; effect: string; risk?: string }
+interface Step { id: string; title: string; destroys: string | null; done: boolean; changes?: Change[] }
+interface StoredProfile { text: string; sha256: string; values: any;
+                          keys: Record<string, { type: string; default?: string; example?: string; choices?: string[] }> }
+interface Recipe { name: string; title: string; own_system: boolean;
+                   defaults: { cores: number; memory: number; disk: number };
+                   settings: { name: string; type: string; title?: string; required: boolean; default?: unknown;
+                               choices?: string[] }[] }
 interface ProfileError { line: number | null; key: string | null; message: string }
 
 /** The latest answer of a command that is polled. `at` is when it arrived, in milliseconds by the browser's clock. */
 interface Source<T> { data: T | null; error: string | null; at: number }
 interface Command { words: string[]; input?: string }
+/** A command that edits the profile. `values` are its KEY=VALUE words, and `base` is the profile's checksum. */
+interface Edit { command: string[]; target?: string; values?: string[]; base?: string }
 interface Task { title: string; state: "running" | "done" | "failed"; started: number; steps: Map<string, RunEvent>;
                  notes: string[]; hint?: string }
 interface DialogView { title: string; body: Child; buttons?: Child; closeLabel?: string; wide?: boolean }

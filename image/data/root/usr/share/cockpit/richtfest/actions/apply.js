@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Shows a plan and applies it: for an edited profile, or for a new disk.
+// Shows a plan and applies it: for a form, an edited profile, or a new disk.
 
 import { query, read } from "../lib/commands.js";
 import { h } from "../lib/dom.js";
 import { _, errorText } from "../lib/format.js";
 import { redraw, store } from "../lib/store.js";
 import { adminButton, alert, busy, icon, subtle } from "../lib/widgets.js";
+import { valueList } from "./changes.js";
 import { checkbox, field, openDialog } from "./dialog.js";
 import { diff } from "./diff.js";
 import { runTask } from "./task.js";
@@ -13,7 +14,11 @@ import { runTask } from "./task.js";
 /** @type {Command} */
 export const APPLY_STORED = { words: ["apply", "--json", "--node"] };
 
-/** @typedef {{steps: Step[], errors: ProfileError[], warnings: string, disks: NewDisk[], stored: string}} Plan */
+/**
+ * `text` replaces the `stored` profile, whose checksum is `base`.
+ * @typedef {{steps: Step[], errors: ProfileError[], warnings: string, disks: NewDisk[], stored: string, base: string,
+ *            text?: string}} Plan
+ */
 
 /** @param {NewDisk[]} disks */
 const diskWarning = disks => disks.length > 0 &&
@@ -23,18 +28,33 @@ const diskWarning = disks => disks.length > 0 &&
 /** Applying any profile also adds the disks that are waiting. */
 export const newDiskWarning = () => diskWarning(store.status.data?.storage.joining ?? []);
 
+/** `status` fails if the stored profile is invalid. @returns {Promise<NewDisk[]>} */
+const newDisks = () => query(["status", "--json", "--recorded"]).then(status => status.storage.joining, () => []);
+
 /** @param {string} [text] default: the stored profile @returns {Promise<Plan>} */
-async function makePlan(text) {
-    const [{ text: stored }, status] = await Promise.all([
-        query(["profile", "show", "--json"]),
-        query(["status", "--json", "--recorded"]).catch(() => null), // fails if the stored profile is invalid
-    ]);
+async function planText(text) {
+    const [{ text: stored, sha256: base }, disks] =
+        await Promise.all([query(["profile", "show", "--json"]), newDisks()]);
     const { ok, output, message } = await read(["plan", "--json", "-"], { input: text ?? stored });
     if (!output)
         throw new Error(message);
     const answer = JSON.parse(output);
     return { steps: ok ? answer.filter((/** @type {Step} */ step) => !step.done) : [], errors: ok ? [] : answer.errors,
-             warnings: ok ? message : "", disks: status?.storage.joining ?? [], stored };
+             warnings: ok ? message : "", disks, stored, base, text };
+}
+
+/** @param {Edit} edit @param {string[]} options @returns {Command} */
+const editCommand = ({ command, target, values, base }, ...options) => ({
+    words: [...command, "--json", ...options, ...base ? ["--replaces", base] : [], "--", ...target ? [target] : [],
+            ...values ? ["-"] : []],
+    input: JSON.stringify(values),
+});
+
+/** @param {Edit} edit @returns {Promise<Plan>} */
+async function planEdit(edit) {
+    const { words, input } = editCommand(edit);
+    const [answer, disks] = await Promise.all([query(words, { input }), newDisks()]);
+    return { steps: [], errors: [], warnings: "", ...answer, stored: answer.before, disks };
 }
 
 /**
@@ -53,37 +73,44 @@ function changes(before, after) {
 }
 
 /** @param {Plan} plan */
-const stepList = ({ steps, warnings, disks }) => [
-    warnings && alert("warning", _("Warnings"), h("div.rf-message", {}, warnings)),
-    diskWarning(disks),
-    h("strong", {}, steps.length ? _("Steps") : _("There is nothing to do.")),
-    h("ul.rf-steps", { id: "plan" }, [...steps].sort((a, b) => Number(!a.destroys) - Number(!b.destroys)).map(step =>
-        h("li", {}, icon(step.destroys ? "danger" : "unknown"),
-          h("div", {}, step.title, step.destroys && h("div", {}, h("strong", {}, _("Destroys: $0", step.destroys))))))),
-];
+function stepList({ steps, warnings, disks }) {
+    const rest = steps.filter(step => !step.changes);
+    const none = rest.length < steps.length ? _("No further step is needed.") : _("There is nothing to do.");
+    return [
+        warnings && alert("warning", _("Warnings"), h("div.rf-message", {}, warnings)),
+        diskWarning(disks),
+        h("strong", {}, rest.length ? _("Steps") : none),
+        h("ul.rf-steps", { id: "plan" }, rest.sort((a, b) => Number(!a.destroys) - Number(!b.destroys)).map(step =>
+            h("li", {}, icon(step.destroys ? "danger" : "unknown"), h("div", {}, step.title,
+              step.destroys && h("div", {}, h("strong", {}, _("Destroys: $0", step.destroys))))))),
+    ];
+}
 
 /**
  * The plan is made again when the admin confirms, because disks and the stored profile may have changed meanwhile.
- * @param {{title: string, text?: string, base?: string, checked?: (errors: ProfileError[]) => void}} request
+ * `checked` gets the errors instead of the dialog, and `back` follows if nothing is applied.
+ * @param {{title: string, makePlan: () => Promise<Plan>, commands: (plan: Plan) => Command[], base?: string,
+ *          checked?: (errors: ProfileError[]) => void, back?: () => void}} request
  */
-function review({ title, text, base, checked }) {
+function review({ title, makePlan, commands, base, checked, back }) {
     const agreed = field(false);
     /** @type {Plan | null} */
     let plan = null;
-    let failure = "", changed = false, cancelled = false;
+    let failure = "", changed = false, cancelled = false, applied = false;
 
     /** @param {Plan} [confirmed] */
     async function load(confirmed) {
         plan = null;
         redraw();
         try {
-            plan = await makePlan(text);
+            plan = await makePlan();
             checked?.(plan.errors);
             changed = confirmed !== undefined && consent(confirmed) !== consent(plan);
             agreed.value = false;
             if (confirmed && !changed && !cancelled) {
+                applied = true;
                 close();
-                runTask(title, [text === undefined ? APPLY_STORED : { words: ["apply", "--json", "-"], input: text }]);
+                runTask(title, commands(plan));
             } else if (checked && plan.errors.length) {
                 close();
             }
@@ -104,20 +131,26 @@ function review({ title, text, base, checked }) {
         return {
             title,
             wide: true,
+            closeLabel: back && _("Back"),
             body: [
                 changed && alert("warning", _("The plan has changed. Review it again.")),
                 overwrites && alert("warning", _("The stored profile has changed since you began editing"),
                                     _("Applying your text undoes those changes.")),
-                text !== undefined && changes(shown.stored, text),
+                valueList(shown.steps.flatMap(step => step.changes ?? [])),
                 stepList(shown),
+                shown.text !== undefined && changes(shown.stored, shown.text),
             ],
-            buttons: [risky && checkbox(_("I have checked what is overwritten"), agreed),
+            buttons: [risky && checkbox(_("I have read the warnings"), agreed),
                       adminButton(_("Apply"), () => load(shown),
                                   { kind: risky ? "danger" : "primary", disabled: risky && !agreed.value })],
         };
     }
 
-    const close = openDialog(view, () => { cancelled = true; });
+    const close = openDialog(view, () => {
+        cancelled = true;
+        if (!applied)
+            back?.();
+    });
     load();
 }
 
@@ -125,6 +158,25 @@ function review({ title, text, base, checked }) {
  * @param {string} base the stored text when editing began
  * @param {string} text @param {(errors: ProfileError[]) => void} checked
  */
-export const reviewProfile = (base, text, checked) => review({ title: _("Apply the profile"), base, text, checked });
+export const reviewProfile = (base, text, checked) => review({
+    title: _("Apply the profile"), base, checked, makePlan: () => planText(text),
+    commands: plan => [{ words: ["apply", "--json", "--replaces", plan.base, "-"], input: text }],
+});
 
-export const acceptDisks = () => review({ title: _("Accept disk") });
+/** @param {string} title */
+export const reviewStored = title => review({ title, makePlan: planText, commands: () => [APPLY_STORED] });
+
+export const acceptDisks = () => reviewStored(_("Accept disk"));
+
+/**
+ * `then` are commands that follow the edit.
+ * @param {string} title @param {Edit} edit
+ * @param {{then?: Command[], checked?: (errors: ProfileError[]) => void, back?: () => void}} options
+ */
+export const reviewEdit = (title, edit, { then = [], ...options } = {}) => review({
+    title, ...options, makePlan: () => planEdit(edit),
+    commands: ({ base, steps }) => [
+        editCommand({ ...edit, base }, "--yes", ...steps.some(step => step.destroys) ? ["--accept-risks"] : []),
+        ...then,
+    ],
+});

@@ -67,15 +67,9 @@ export async function runTask(title, commands, hint) {
     const timer = setInterval(() => document.querySelector("dialog") && redraw(), REDRAW_MS);
     store.tasks.add(task);
     showTask(task);
-    let ok = true;
-    for (const command of commands) {
-        const result = await change(command, item => record(task, item));
-        ok = result.ok;
-        if (result.problem)
-            task.notes.push(result.message, _("If the command has started, it continues on the node. See the events."));
-        if (!ok)
-            break;
-    }
+    const { ok, problem, message } = await change(commands, item => record(task, item));
+    if (problem)
+        task.notes.push(message, _("If the command has started, it continues on the node. See the events."));
     clearInterval(timer);
     task.state = ok ? "done" : "failed";
     store.generation++;

@@ -31,7 +31,7 @@ export function read(words, { input, limited } = {}) {
 
 /**
  * A command's JSON document, whatever its exit status: `status` exits with 3 on an unhealthy node.
- * @param {string[]} words @param {{limited?: boolean}} options
+ * @param {string[]} words @param {{input?: string, limited?: boolean}} options
  * @returns {Promise<any>}
  */
 export async function query(words, options = {}) {
@@ -71,10 +71,12 @@ function parseLine(line) {
 }
 
 /**
- * Runs a command that changes something, and passes on its events and the lines of its standard error.
- * @param {Command} command @param {(item: RunEvent | string) => void} take
+ * Runs commands that change something, until one fails, and passes on their events and the lines of their standard
+ * error. The node runs them in turn, so that closing the page drops none.
+ * @param {Command[]} commands @param {(item: RunEvent | string) => void} take
  */
-export async function change({ words, input }, take) {
+export async function change(commands, take) {
+    const { words, input } = commands.length > 1 ? { words: ["batch"], input: JSON.stringify(commands) } : commands[0];
     let pending = "";
     const process = cockpit.spawn([...DETACHED, PROGRAM, ...words], { superuser: "require", err: "out" });
     process.stream(text => {

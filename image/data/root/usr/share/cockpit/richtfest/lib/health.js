@@ -17,6 +17,8 @@ export const powerState = state => ({
 export function guestVerdict(guest) {
     if (guest.healthy)
         return verdict("success", _("Healthy"));
+    if (guest.stopped)
+        return verdict("unknown", _("Stopped"));
     if (guest.stale)
         return verdict("unknown", _("Not checked"));
     if (guest.state !== "running")

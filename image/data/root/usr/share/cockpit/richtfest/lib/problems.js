@@ -32,6 +32,7 @@ function heading({ check = "", key, subject = "" }) {
         "guests": ["guests", _("The guests cannot be checked")],
         "watch/*": [guest, _("Guest $0: $1", subject, _("Unhealthy"))],
         "watch/*/stale": [guest, _("Guest $0: $1", subject, _("Not checked"))],
+        "watch/*/drift": [guest, _("$0 was changed outside the profile", subject)],
         "watch/*/certificate": [guest, _("Certificate of $0", subject)],
         "guest/*/": [guest, _("Guest $0: $1", subject, guestCondition(key))],
         "ha/*": [guest, _("Guest $0 cannot fail over", subject)],

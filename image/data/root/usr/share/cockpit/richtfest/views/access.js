@@ -4,17 +4,34 @@
 import { showPeer } from "../actions/access.js";
 import { h } from "../lib/dom.js";
 import { _ } from "../lib/format.js";
-import { adminButton, card, facts, table } from "../lib/widgets.js";
+import { lookup } from "../lib/lookup.js";
+import { store } from "../lib/store.js";
+import { adminButton, card, facts, loaded, needsAdmin, table } from "../lib/widgets.js";
 import { auditCard } from "./audit.js";
 
+const forms = () => import("../actions/node-forms.js");
+
+/** @param {string} list @param {string} name */
+const removeButton = (list, name) =>
+    adminButton(_("Remove"), async () => (await forms()).removeEntry(list, name), { small: true, kind: "link" });
+
 /** @param {string} peer @returns {Child[]} */
-const peerRow = peer =>
-    [peer, h("div.rf-actions", {}, adminButton(_("Show QR code"), () => showPeer(peer), { small: true }))];
+const peerRow = peer => [peer, h("div.rf-actions", {},
+    adminButton(_("Show QR code"), () => showPeer(peer), { small: true }), removeButton("access.vpn.peers", peer))];
+
+/** @param {StoredProfile} profile */
+const adminTable = ({ values }) => table([_("Name"), ""], (values?.node?.admins ?? []).map(
+    (/** @type {{name: string}} */ { name }) => [name, h("div.rf-actions", {}, removeButton("node.admins", name))]),
+_("None"));
 
 /** @param {Status} status */
 export const view = ({ vpn, security }) => [h(
     "div.rf-columns", {},
-    card("vpn", "VPN", table([_("Device"), ""], vpn.peers.map(peerRow), _("The profile has no VPN peers."))),
+    card("vpn", "VPN", table([_("Device"), ""], vpn.peers.map(peerRow), _("The profile has no VPN peers.")),
+         adminButton(_("Add device"), async () => (await forms()).addPeer(), { small: true })),
+    card("admins", _("Admins"),
+         store.admin ? loaded(lookup(["profile", "show", "--json"], 60), adminTable) : needsAdmin(),
+         adminButton(_("Add admin"), async () => (await forms()).addAdmin(), { small: true })),
     card("security", _("Administration"), facts([
         [_("SSH from"), security.ssh_from?.join(", ") ?? _("Everywhere")],
         [_("Cockpit from"), security.cockpit_from?.join(", ") ?? _("Everywhere")],

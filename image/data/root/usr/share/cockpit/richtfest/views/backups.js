@@ -64,10 +64,14 @@ const restoreRow = ({ guest, done = 0, total, seconds_left: left, problem }) => 
     problem ? state({ tone: "danger", text: problem }) : left === undefined ? "–" : duration(left),
 ];
 
+/** @param {string} label */
+const scheduleButton = label =>
+    adminButton(label, async () => (await import("../actions/node-forms.js")).editBackups(), { small: true });
+
 /** @param {Status} status */
 export function view(status) {
     if (!status.backup)
-        return card("jobs", _("Backups"), empty(_("Backups are not configured. Add a backup section to the profile.")));
+        return card("jobs", _("Backups"), empty(_("Backups are not configured.")), scheduleButton(_("Set up")));
     const { jobs, repository, restores, key_exported: exported } = status.backup;
     const guests = jobs.flatMap(job => job.kind === "backup" && job.guest ? [job.guest] : []);
     return [
@@ -78,7 +82,8 @@ export function view(status) {
             subtle(_("New data is not backed up until the restore has finished."))]),
         card("jobs", _("Backups"), table([_("Guest"), _("Last backup"), _("Last restore test"), ""],
                                          guests.map(guest => guestRow(jobs, guest)), _("No guest is backed up.")),
-             adminButton(_("Back up all"), async () => (await backupActions()).backUp(), { small: true })),
+             [scheduleButton(_("Schedule and retention")),
+              adminButton(_("Back up all"), async () => (await backupActions()).backUp(), { small: true })]),
         card("repository", _("Repository"), facts([
             [_("Address"), repository],
             [_("Node identity"), jobCell(findJob(jobs, "backup-node"))],

@@ -10,6 +10,8 @@ import { adminButton, age, bar, externalLink, state, subtle, table, tag } from "
 import { copyAge, replicationOf } from "./replication.js";
 
 export const guestActions = () => import("../actions/guest.js");
+export const powerActions = () => import("../actions/power.js");
+export const guestForms = () => import("../actions/guest-forms.js");
 
 /** @param {Guest} guest */
 export const applicationLink = ({ published }) => published && externalLink(`https://${published}/`, published);
@@ -58,9 +60,16 @@ const guestRow = (status, guest) => [
         adminButton(_("Snapshot"), async () => (await guestActions()).snapshot(guest), { small: true })),
 ];
 
+/** @param {Status} status @param {{name: string, state: string}} kept @returns {Child[]} */
+const keptRow = (status, { name, state }) => [
+    [name, subtle(_("Not in the profile"))], powerState(state), ...Array(status.cluster ? 4 : 3).fill(""),
+    h("div.rf-actions", {},
+      adminButton(_("Delete"), async () => (await powerActions()).deleteDisks(name), { small: true, kind: "link" })),
+];
+
 /** @param {Status} status */
 export const guestTable = status => table(
     [_("Name"), _("Health"), ...status.cluster ? [_("Node")] : [], _("Application"), _("CPU"), _("Memory"), ""],
     [...allGuests(status).map(guest => guestRow(status, guest)),
-     ...status.guests.kept.map(kept => [[kept.name, subtle(_("Not in the profile"))], powerState(kept.state)])],
+     ...status.guests.kept.map(kept => keptRow(status, kept))],
     _("The profile has no guests."));

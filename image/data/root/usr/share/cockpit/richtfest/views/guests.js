@@ -10,7 +10,8 @@ import { current, store } from "../lib/store.js";
 import { adminButton, age, alert, button, card, externalLink, facts, loaded, needsAdmin, state, subtle, table }
     from "../lib/widgets.js";
 import { backupActions, backupTable } from "./backups.js";
-import { applicationLink, guestActions, guestHealth, guestRole, guestTable } from "./guest-table.js";
+import { applicationLink, guestActions, guestForms, guestHealth, guestRole, guestTable, powerActions }
+    from "./guest-table.js";
 import { replicationCard } from "./replication.js";
 
 /** @param {Probe} probe */
@@ -68,12 +69,36 @@ function details(status, guest) {
     ]);
 }
 
+/**
+ * @param {string} label @param {Exclude<keyof Awaited<ReturnType<typeof powerActions>>, "deleteDisks">} action
+ * @param {Guest} guest @param {string} [kind]
+ */
+const powerButton = (label, action, guest, kind) =>
+    adminButton(label, async () => (await powerActions())[action](guest), { small: true, kind });
+
+/** @param {Guest} guest */
+const powerButtons = guest => ["running", "paused"].includes(guest.state)
+    ? [guest.state === "paused" ? powerButton(_("Resume"), "start", guest) : powerButton(_("Reboot"), "reboot", guest),
+       powerButton(_("Shut down"), "shutDown", guest)]
+    : [powerButton(_("Start"), "start", guest), !guest.stopped && powerButton(_("Keep off"), "keepOff", guest)];
+
 /** @param {Status} status @param {PlacedGuest} guest */
-const buttons = (status, guest) => [
-    !guest.node && button(_("Console and power"), () => cockpit.jump(
-        `/machines#/vm?name=${encodeURIComponent(guest.name)}&connection=system`), { small: true }),
+const toolbar = (status, guest) => h("div.rf-row", { id: "guest-actions" },
+    adminButton(_("Edit"), async () => (await guestForms()).editGuest(status, guest.name),
+                { small: true, kind: "primary" }),
+    !guest.node && [powerButtons(guest), button(_("Serial console"), () => cockpit.jump(
+        `/machines#/vm/console?name=${encodeURIComponent(guest.name)}&connection=system`), { small: true })],
     status.cluster && adminButton(_("Move"), async () => (await guestActions()).move(status, guest), { small: true }),
-];
+    !guest.node && ["custom", "image"].includes(guest.recipe) && powerButton(_("Clone"), "clone", guest),
+    powerButton(_("Remove"), "remove", guest, "link"));
+
+/** @param {PlacedGuest} guest */
+const driftNotice = guest => guest.drift && alert(
+    "warning", _("$0 was changed outside the profile", guest.name),
+    Object.entries(guest.drift).map(([key, { actual, profile }]) =>
+        h("div", {}, h("code", {}, key), `: ${actual} (${_("Profile")}: ${profile})`)),
+    h("div.rf-row", {}, powerButton(_("Keep"), "keepDrift", guest),
+      !guest.node && powerButton(_("Undo"), "undoDrift", guest)));
 
 /** @param {Status} status @param {Guest} guest */
 const localCards = (status, guest) => [
@@ -89,13 +114,17 @@ const localCards = (status, guest) => [
 /** @param {Status} status @param {string} name */
 export function view(status, name) {
     if (!name)
-        return card("guests", _("Guests"), guestTable(status));
+        return card("guests", _("Guests"), guestTable(status),
+                    adminButton(_("New guest"), async () => (await guestForms()).newGuest(status),
+                                { small: true, kind: "primary" }));
     const guest = allGuests(status).find(guest => guest.name === name);
     if (!guest)
         return alert("warning", _("The profile has no guest $0", name));
     return [
+        driftNotice(guest),
+        toolbar(status, guest),
         h("div.rf-columns", {},
-          card("details", guest.name, details(status, guest), buttons(status, guest)),
+          card("details", guest.name, details(status, guest)),
           card("probes", _("Probes"), probeTable(guest))),
         replicationCard(status, guest.name),
         guest.node ? subtle(_("Load, snapshots and backups are on the page of node $0.", guest.node))

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The forms for a new and an existing guest.
+
+import { _, memorySize, size } from "../lib/format.js";
+import { store } from "../lib/store.js";
+import { APPLY_STORED } from "./apply.js";
+import { asList, changedWords, openForm, schemaField, valueAt } from "./form.js";
+
+/**
+ * @typedef {import("./form.js").Field} Field @typedef {import("./form.js").Section} Section
+ * @typedef {import("./form.js").Typed} Typed
+ */
+
+const WINDOWS = "windows"; // `guest add` takes it for the recipe `custom` with the machine that Windows needs
+
+/** @param {any} list */
+const names = list => asList(list).map(entry => String(entry.name ?? entry.id ?? entry));
+
+/** @param {Status} status @param {StoredProfile} profile @param {any} guest @param {Recipe} [recipe] */
+function hardwareFields(status, profile, guest, recipe) {
+    const field = schemaField(profile, "guests[].", guest), usual = recipe?.defaults;
+    const node = store.measured.at(-1)?.node, pool = status.guests.pool;
+    return [
+        field("cores", _("Cores"), { placeholder: usual && String(usual.cores), help: "" }),
+        field("memory", _("Memory"), { placeholder: usual && size(usual.memory),
+                                       help: node && _("Free: $0", memorySize(node.memory_total - node.memory)) }),
+        field("disk", _("Disk"), { placeholder: usual && size(usual.disk),
+                                   help: pool?.active ? _("Free: $0", size(pool.free)) : "" }),
+    ];
+}
+
+/**
+ * The existing ones, and an empty field that adds one.
+ * @param {any} guest @returns {Field[]}
+ */
+function dataDiskFields(guest) {
+    const sizes = asList(guest.data_disks).map(disk => disk.size ?? disk);
+    return [...sizes.map((value, index) => ({ key: `data_disks[${index}]`, label: _("Disk $0", index + 2), type: "size",
+                                              value, placeholder: "" })),
+            { key: "data_disks+", label: _("Add a disk"), type: "size", help: _("For example: $0", "200 GB") }];
+}
+
+/** @param {StoredProfile} profile @param {any} guest @returns {Section} */
+function networkSection(profile, guest) {
+    const field = schemaField(profile, "guests[].", guest), bridges = names(profile.values?.network?.bridges);
+    return { title: _("Network"), folded: true, fields: [
+        field("open", _("Ports open to the VPN")),
+        field("reach", _("Guests that it may reach")),
+        ...bridges.length ? [field("bridge", _("Bridge"), { choices: bridges, help: "" }), field("vlan", "VLAN"),
+                             field("lan.address", _("Address in the LAN"), { placeholder: "dhcp" }),
+                             field("lan.open", _("Ports open to the LAN"))] : [],
+    ] };
+}
+
+/**
+ * The schedule and retention of the `backup` section, or of a guest that inherits from it.
+ * @param {StoredProfile} profile @param {any} [guest] @returns {Field[]}
+ */
+export function backupFields(profile, guest) {
+    const field = schemaField(profile, guest ? "guests[]." : "", guest ?? profile.values);
+    const inherited = (/** @type {string} */ key) => guest && valueAt(profile.values, key);
+    return [["backup.at", _("Time of day")], ["backup.every", _("Interval")],
+            ["backup.keep.daily", _("Daily backups to keep")], ["backup.keep.weekly", _("Weekly backups to keep")],
+            ["backup.keep.monthly", _("Monthly backups to keep")], ["backup.keep.yearly", _("Yearly backups to keep")]]
+        .map(([key, label]) => field(key, label, { placeholder: String(inherited(key) ?? profile.keys[key].default),
+                                                   help: "" }));
+}
+
+/** @param {StoredProfile} profile @param {any} guest @param {Typed} typed @returns {Section} */
+function backupSection(profile, guest, typed) {
+    const enabled = schemaField(profile, "guests[].", guest)("backup", _("Back up this guest"));
+    const off = /^(false|no|off)$/i.test(typed.backup ?? String(guest.backup));
+    return { title: _("Backups"), folded: true,
+             fields: profile.values?.backup ? [enabled, ...off ? [] : backupFields(profile, guest)] : [] };
+}
+
+/** @param {StoredProfile} profile @param {any} guest @returns {Section} */
+function clusterSection(profile, guest) {
+    const field = schemaField(profile, "guests[].", guest), nodes = names(profile.values?.cluster?.nodes);
+    return { title: _("Cluster"), folded: true, fields: nodes.length ? [
+        field("ha", _("High availability")), field("replicate.to", _("Replicate to"), { choices: nodes, help: "" }),
+        field("replicate.every", _("Interval")),
+    ] : [] };
+}
+
+/** @param {Recipe | undefined} recipe @param {any} guest @returns {Field[]} */
+const settingFields = (recipe, guest) => (recipe?.settings ?? []).map(setting => ({
+    key: `settings.${setting.name}`, label: setting.name, type: setting.type, choices: setting.choices,
+    value: guest.settings?.[setting.name], help: setting.title, required: setting.required,
+    placeholder: ["string", "number", "boolean"].includes(typeof setting.default) ? String(setting.default) : "",
+}));
+
+/**
+ * A data disk that is written as a mapping keeps its pool.
+ * @param {string} word
+ */
+const withSizeKey = word => word.replace(/^(data_disks\[\d+\])=(?=.)/, "$1.size=");
+
+/** @param {Status} status @param {string} name */
+export const editGuest = (status, name) => openForm(_("Edit $0", name), ({ profile, recipes }, typed) => {
+    const guest = asList(profile.values?.guests).find(entry => entry.name === name) ?? {};
+    const recipe = recipes.find(entry => entry.name === guest.recipe);
+    return [{ fields: [...hardwareFields(status, profile, guest, recipe), ...dataDiskFields(guest)] },
+            networkSection(profile, guest), backupSection(profile, guest, typed), clusterSection(profile, guest),
+            { title: _("Settings"), folded: true, fields: settingFields(recipe, guest) }];
+}, (fields, typed) => {
+    const values = changedWords(fields, typed).map(withSizeKey);
+    return values.length > 0 && { command: ["guest", "set"], target: name, values };
+});
+
+/** @param {Recipe[]} recipes @param {Typed} typed */
+const chosenRecipe = (recipes, { recipe }) =>
+    recipes.find(({ name }) => name === (recipe === WINDOWS ? "custom" : recipe));
+
+/**
+ * What gives a guest without an image its system.
+ * @param {string} name @param {string} path @returns {Command[]}
+ */
+const installCommands = (name, path) => [
+    { words: /\.iso$/i.test(path) ? ["guest", "cdrom", "--", name, path]
+        : ["guest", "import", "--json", "--", name, path] },
+    APPLY_STORED,
+];
+
+/** @param {Status} status */
+export const newGuest = status => openForm(_("New guest"), ({ profile, recipes }, typed) => {
+    const recipe = chosenRecipe(recipes, typed), windows = typed.recipe === WINDOWS;
+    const pools = [...names(profile.values?.storage?.pools), ...names(profile.values?.cluster?.pools)];
+    const field = schemaField(profile, "guests[].", {});
+    const pool = field("pool", _("Pool"), { choices: pools, placeholder: "main", help: "" });
+    const source = { key: "source", label: _("ISO or VM"), type: "text",
+                     help: _("The path of an ISO, OVA, vzdump backup or disk image on the node") };
+    const settings = settingFields(recipe, {}).map(one => windows ? { ...one, placeholder: "" } : one);
+    return [
+        { fields: [
+            field("name", _("Name"), { required: true, help: "" }),
+            field("recipe", _("Recipe"), { required: true, choices: [...new Set([...names(recipes), WINDOWS])],
+                                           help: windows ? _("Your own Windows ISO or VM") : recipe?.title }),
+            ...recipe?.own_system ? [source] : [],
+        ] },
+        ...recipe ? [
+            { fields: [...hardwareFields(status, profile, {}, windows ? undefined : recipe), ...dataDiskFields({}),
+                       ...pools.length ? [pool] : [], ...settings.filter(one => one.required)] },
+            networkSection(profile, {}), backupSection(profile, {}, typed), clusterSection(profile, {}),
+            { title: _("Settings"), folded: true, fields: settings.filter(one => !one.required) },
+        ] : [],
+    ];
+}, (fields, typed) => {
+    const name = typed.name?.trim(), source = fields.some(({ key }) => key === "source") && typed.source?.trim();
+    const keys = fields.filter(({ key }) => !["name", "recipe", "source", "bridge"].includes(key));
+    return Boolean(name && typed.recipe) && {
+        command: ["guest", "add", `--recipe=${typed.recipe}`, ...typed.bridge ? [`--bridge=${typed.bridge}`] : []],
+        target: name, values: changedWords(keys, typed), then: source ? installCommands(name, source) : [],
+    };
+});
