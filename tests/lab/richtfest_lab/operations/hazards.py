@@ -4,6 +4,7 @@
 RF_GOLDEN_UPDATE=1 rewrites the sections that have run.
 """
 
+import difflib
 import os
 import pathlib
 import re
@@ -25,7 +26,8 @@ def compare(title, lines):
     if os.environ.get("RF_GOLDEN_UPDATE"):
         sections[title] = text
         EXPECTED.write_text("\n".join(f"## {name}\n{body}" for name, body in sorted(sections.items())))
-    assert text == sections.get(title)
+    recorded = sections.get(title, "")
+    assert text == recorded, "\n".join(difflib.unified_diff(recorded.splitlines(), text.splitlines(), n=0))
 
 
 def answer(node, line):
