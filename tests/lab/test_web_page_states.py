@@ -117,6 +117,14 @@ def test_the_page_shows_the_programs_problems_and_no_others(visit):
     assert shown("en") == []
 
 
+def test_a_stopped_guest_is_neither_healthy_nor_a_fault(visit):
+    answers = samples.healthy()
+    answers["status"]["guests"]["guests"][3].update(state="shut off", healthy=False, stopped=True, probes=[])
+    page = visit(answers)
+    page.expect("#view-overview", "3 of 3 healthy", "ts1 terminal-server Stopped")
+    assert not page.script("return document.querySelector('.rf-danger')")
+
+
 def test_graphs_without_measurements_have_no_scale(visit):
     page = visit({**samples.healthy(), "history": [], "load": []})
     page.expect("#load", "Memory")

@@ -210,6 +210,29 @@ static void the_last_backup_before_a_failover_stays_for_thirty_days(void **state
     assert_non_null(rf_snapshot_find(later, "last"));
 }
 
+static void a_guest_overrides_single_periods_of_the_retention(void **state)
+{
+    static const char text[] =
+        "{richtfest: 1, node: {id: n1}, guests: [{name: crm, backup: {keep: {weekly: 0, yearly: 10}}}, "
+        "{name: n1, backup: {keep: {daily: 1}}}, {name: web, backup: {every: 1h}}], "
+        "backup: {repository: /srv, keep: {daily: 30}}}";
+    static const struct {
+        const char *key, *name;
+        struct rf_retention keep;
+    } rows[] = {{"guest", "crm", {30, 0, 12, 10}},
+                {"guest", "n1", {1, 4, 12, 0}},
+                {"guest", "web", {30, 4, 12, 0}},
+                {"node", "n1", {30, 4, 12, 0}}};
+    rf_autoproblems rf_problems problems = {0};
+    rf_autoprofile rf_profile *parsed = rf_profile_glean("", text, sizeof(text) - 1, &problems);
+    (void)state;
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        const struct rf_retention keep =
+            rf_series_retention(&(struct rf_series){parsed, rows[i].key, rows[i].name, {.id = ""}});
+        assert_memory_equal(&keep, &rows[i].keep, sizeof(keep));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +246,7 @@ int main(void)
         cmocka_unit_test(a_node_with_another_id_restores_the_newest),
         cmocka_unit_test(only_its_id_selects_a_future_backup),
         cmocka_unit_test(retention_keeps_the_last_backup_of_each_period),
+        cmocka_unit_test(a_guest_overrides_single_periods_of_the_retention),
     };
     setenv("TZ", "CET-1", 1);
     tzset();

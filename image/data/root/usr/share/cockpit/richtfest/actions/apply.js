@@ -52,7 +52,7 @@ const editCommand = ({ command, target, values, base }, ...options) => ({
 
 /** @param {Edit} edit @returns {Promise<Plan>} */
 async function planEdit(edit) {
-    const { words, input } = editCommand(edit);
+    const { words, input } = editCommand(edit, "--dry-run");
     const [answer, disks] = await Promise.all([query(words, { input }), newDisks()]);
     return { steps: [], errors: [], warnings: "", ...answer, stored: answer.before, disks };
 }

@@ -32,7 +32,8 @@ function nodesTile(status) {
 
 /** @param {Status} status */
 function guestsTile(status) {
-    const guests = allGuests(status), healthy = guests.filter(guest => guest.healthy).length;
+    const guests = allGuests(status).filter(guest => !guest.stopped);
+    const healthy = guests.filter(guest => guest.healthy).length;
     const failing = guests.some(guest => !guest.healthy && !guest.stale && guest.state !== "unknown");
     const tone = failing ? "danger" : healthy < guests.length ? "unknown" : "success";
     const summary = verdict(tone, failing || healthy ? _("$0 of $1 healthy", healthy, guests.length) : _("Unknown"));
