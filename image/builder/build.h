@@ -101,6 +101,7 @@ void rf_build_depends_archive(rf_build_piece *piece);
 struct rf_unpack {
     const char *name;  /* image/data/NAME.packages and NAME.dpkg */
     const char *early; /* the rest as in image/rootfs/debstrap.h */
+    const char *hook;
     bool keep_lists;
     bool firmware;  /* add firmware.packages, from non-free-firmware */
     bool ceph, zfs; /* add ceph.packages; add zfs.packages, from contrib */

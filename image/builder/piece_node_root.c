@@ -12,7 +12,7 @@ static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
 {
     rf_key_add(&piece->cached.key, "recipe", "1"); /* raised where make() changes what comes out */
     rf_build_depends_archive(piece);
-    if (rf_build_depends_data(piece, "node.packages", err) < 0)
+    if (rf_build_depends_data(piece, "node.packages", err) < 0 || rf_build_depends_data(piece, "node.hook", err) < 0)
         return -1;
     if (build->firmware && rf_build_depends_data(piece, "firmware.packages", err) < 0)
         return -1;
@@ -47,8 +47,9 @@ static int write_release(const char *root, const rf_build_piece *piece, rf_error
 static int make(struct rf_step_env *env, const rf_build *build, const rf_build_piece *piece, rf_error **err)
 {
     rf_autofree char *root = rf_piece_new_path(&piece->cached, "root");
+    rf_autofree char *hook = rf_build_data(build, "node.hook");
     const struct rf_unpack wanted = {
-        .name = "node", .firmware = build->firmware, .ceph = build->ceph, .zfs = build->zfs};
+        .name = "node", .hook = hook, .firmware = build->firmware, .ceph = build->ceph, .zfs = build->zfs};
     if (rf_build_unpack(env, piece, &wanted, err) < 0 ||
         rf_text_drop_line(root, "/etc/dpkg/dpkg.cfg.d/99mmdebstrap", "force-unsafe-io", err) < 0)
         return -1;

@@ -60,6 +60,7 @@ int rf_build_unpack(struct rf_step_env *env, const rf_build_piece *piece, const 
                                          .packages = (char **)all.words,
                                          .no_dkms = wanted->zfs,
                                          .early = wanted->early,
+                                         .hook = wanted->hook,
                                          .keep_lists = wanted->keep_lists,
                                          .date = build->date};
     if (rf_debstrap(env, &debstrap, err) < 0)

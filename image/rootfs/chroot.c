@@ -44,5 +44,10 @@ int rf_chroot_packages(rf_runner *runner, const char *root, const char *path, rf
     rf_autofree char *text = NULL;
     if (rf_run_output(runner, RF_ARGV("dpkg-query", admin, "--show", format), &text, err) < 0)
         return -1;
+    /* Packages that image/data/node.hook has unpacked without dpkg. */
+    rf_autofree char *list = rf_format("%s/var/lib/dpkg/richtfest-unpacked", root), *unpacked = NULL;
+    if (rf_exists(list) && rf_read_file(list, 1 << 16, &unpacked, NULL, err) < 0)
+        return -1;
+    rf_append(&text, "%s", unpacked ?: "");
     return rf_write_file(path, text, strlen(text), 0644, err);
 }

@@ -187,6 +187,7 @@ int rf_debstrap(struct rf_step_env *env, const struct rf_debstrap *wanted, rf_er
     rf_autofree char *dpkg = rf_format("--dpkgopt=%s", wanted->dpkg_options);
     rf_autofree char *include = joined(wanted);
     rf_autofree char *early = wanted->early ? rf_format("--essential-hook=sync-in %s /", wanted->early) : NULL;
+    rf_autofree char *hook = wanted->hook ? rf_format("--customize-hook=%s", wanted->hook) : NULL;
     rf_autofree const char **argv = NULL;
     size_t count = 0;
     for (size_t i = 0; i < RF_COUNT(fixed); i++)
@@ -195,6 +196,8 @@ int rf_debstrap(struct rf_step_env *env, const struct rf_debstrap *wanted, rf_er
     add(&argv, &count, include);
     if (early)
         add(&argv, &count, early);
+    if (hook)
+        add(&argv, &count, hook);
     if (wanted->no_dkms)
         add(&argv, &count, "--essential-hook=install -D -m 644 /dev/null \"$1/etc/dkms/no-autoinstall\"");
     if (wanted->keep_lists)

@@ -15,6 +15,7 @@ struct rf_debstrap {
     const char *dpkg_options; /* a file: one dpkg option a line */
     char *const *packages;    /* NULL-terminated */
     const char *early; /* a tree that is copied in before packages beyond the essential ones are installed; or NULL */
+    const char *hook;  /* a program that gets the finished root as its argument; or NULL */
     bool
         keep_lists; /* the package lists stay in the root: more is installed from them later (image/rootfs/install.h) */
     bool no_dkms;   /* kernel modules are installed only as source */

@@ -59,6 +59,7 @@ static void only_what_changed_is_made_again(void **state)
         {"image/data/root/etc/hostname", "program squashfs manifest"}, /* it lies in the program's room, too */
         {"image/data/root/usr/lib/richtfest/initrd/modules", "initrd program squashfs manifest"},
         {"image/data/node.packages", "node-root initrd program squashfs manifest"},
+        {"image/data/node.hook", "node-root initrd program squashfs manifest"},
         {"image/data/guest.mask", "guest-base program squashfs guest-image/ad manifest"},
         {"image/data/guest.packages", "guest-packages guest-base program squashfs guest-image/ad manifest"},
         {"image/data/build.packages", "build-root guest-base program squashfs guest-image/ad manifest"},
