@@ -180,7 +180,7 @@ static bool widens_access(const struct change *change)
     /* Any new value of these keys admits somebody. */
     static const char grants[] =
         "@(node.admins#.@(name|ssh_keys|recipient_keys)|access.vpn.peers?(#.name|#.public_key|#.networks)|"
-        "monitoring.metrics.from|guests#.reach)?(#)";
+        "access.staff#.@(name|guests)|monitoring.metrics.from|guests#.reach)?(#)";
     static const char exposes[] = "guests#.@(open|lan.open|bridge|vlan|settings.host)?(#)";
     const rf_profile *before = change->before, *after = change->after;
     const bool reorders = change->old && change->now && strstr(change->now, ", ");
@@ -190,6 +190,7 @@ static bool widens_access(const struct change *change)
     return opens_port(change, "ssh", &before->access.ssh, &after->access.ssh) ||
            opens_port(change, "cockpit", &before->access.cockpit, &after->access.cockpit) ||
            (matches(change, "access.cockpit.totp") && before->access.cockpit_totp && !after->access.cockpit_totp) ||
+           (matches(change, "access.staff#.role") && rf_same(change->now, "operator")) ||
            (matches(change, "access.fleet") && !before->access.fleet && after->access.fleet) ||
            (matches(change, "access.passwordless_export") && !before->access.passwordless_export &&
             after->access.passwordless_export) ||

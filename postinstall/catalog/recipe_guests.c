@@ -377,6 +377,18 @@ static void check_mac(const struct rf_guest_set *all, size_t index)
         rf_profile_problem(all->profile, all->problems, path, "%s", wrong);
 }
 
+/* Its console would make the operator an administrator of the whole domain. */
+static void check_operators(const struct rf_guest_set *all, size_t index)
+{
+    const rf_profile *profile = all->profile;
+    for (size_t i = 0; all->recipes[index]->serves_directory && i < profile->access.staff_count; i++) {
+        rf_autofree char *path = rf_format("access.staff[%zu].guests", i);
+        if (rf_staff_operates(&profile->access.staff[i], profile->guests[index].name))
+            rf_profile_problem(profile, all->problems, path, "%s is a domain controller, which only admins may operate",
+                               profile->guests[index].name);
+    }
+}
+
 static void check_place(const struct rf_guest_set *all, const struct rf_subnet *subnet, size_t index)
 {
     const rf_profile *profile = all->profile;
@@ -422,6 +434,7 @@ void rf_recipe_check_together(const struct rf_guest_set *all)
             continue;
         check_cores(all, i);
         check_mac(all, i);
+        check_operators(all, i);
         check_directory(all, i);
         check_joins(all, i);
         check_machine_name(all, i);

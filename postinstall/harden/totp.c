@@ -28,16 +28,24 @@ static const char *line_of(const char *text, const char *admin)
     return NULL;
 }
 
+const char *rf_totp_account(const rf_profile *profile, size_t index)
+{
+    if (index < profile->node.admins_count)
+        return profile->node.admins[index].name;
+    index -= profile->node.admins_count;
+    return index < profile->access.staff_count ? profile->access.staff[index].name : NULL;
+}
+
 bool rf_totp_complete(const char *root, const rf_profile *profile)
 {
     rf_autosecret char *text = load(root);
     size_t lines = 0;
     for (const char *at = text; (at = strchr(at, '\n')); at++)
         lines++;
-    for (size_t i = 0; i < profile->node.admins_count; i++)
-        if (!line_of(text, profile->node.admins[i].name))
+    for (size_t i = 0; rf_totp_account(profile, i); i++)
+        if (!line_of(text, rf_totp_account(profile, i)))
             return false;
-    return lines == profile->node.admins_count;
+    return lines == profile->node.admins_count + profile->access.staff_count;
 }
 
 static int append_new(char **text, const char *admin, rf_error **err)
@@ -56,8 +64,8 @@ static int append_new(char **text, const char *admin, rf_error **err)
 int rf_totp_update(const char *root, const rf_profile *profile, const char *renew, rf_error **err)
 {
     rf_autosecret char *before = load(root), *text = rf_strdup("");
-    for (size_t i = 0; i < profile->node.admins_count; i++) {
-        const char *admin = profile->node.admins[i].name, *line = line_of(before, admin);
+    for (size_t i = 0; rf_totp_account(profile, i); i++) {
+        const char *admin = rf_totp_account(profile, i), *line = line_of(before, admin);
         if (line && !(renew && strcmp(renew, admin) == 0))
             rf_append(&text, "%.*s\n", (int)strcspn(line, "\n"), line);
         else if (append_new(&text, admin, err) < 0)

@@ -8,7 +8,10 @@
 /* Like the admins' password hashes, it is readable while encrypted disks are locked. */
 #define RF_TOTP_FILE RF_STATE_DIR "/totp/users.oath"
 
-/* Whether exactly the profile's admins have a seed. */
+/* The names of the admins and then of the staff; NULL after the last. */
+const char *rf_totp_account(const rf_profile *profile, size_t index);
+
+/* Whether exactly those have a seed. */
 bool rf_totp_complete(const char *root, const rf_profile *profile);
 
 /* Creates the missing seeds and removes those of former admins. `renew` (may be NULL) gets a new seed too. */

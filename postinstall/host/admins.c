@@ -9,6 +9,7 @@
 #include "base/core/paths.h"
 #include "postinstall/host/login_hook.h"
 #include "postinstall/host/password_history.h"
+#include "postinstall/host/staff.h"
 #include "postinstall/secrets/handover.h"
 
 #include <dirent.h>
@@ -220,6 +221,8 @@ static int admin_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     const char *name = admin->asked->name;
     rf_autofree char *path = keys_path(admin), *keys = rf_admin_keys(admin->asked);
     rf_autofree char *directory = rf_node_path(admin->node, "%s", RF_SSH_KEYS_DIR);
+    if (rf_staff_delete(env->runner, admin->node->root, name, err) < 0) /* a promotion */
+        return -1;
     remember_keys(admin);
     if (rf_make_dirs(directory, 0755, err) < 0 || rf_write_file(path, keys, strlen(keys), 0644, err) < 0)
         return -1;

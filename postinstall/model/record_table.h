@@ -110,6 +110,9 @@ RECORD(RF_REC_UPDATE, STATE "update.json", MIB, 0, IF_CHANGED, "Results of updat
 RECORD(RF_REC_UPDATE_TURN, STATE "update-turn.json", MIB, 0, IF_CHANGED,
        "Exists while this cluster member has the turn for maintenance")
 RECORD(RF_REC_ALERTS, STATE "alerts.json", 16 * MIB, 0, IF_CHANGED, "The alerts that each channel has received")
+RECORD(RF_REC_LOAD_HOUR, STATE "load/hours/*.json", 16 * MIB, 1, 0, "The load during one hour of the last day")
+RECORD(RF_REC_LOAD_DAY, STATE "load/days/*.json", 16 * MIB, 1, 0, "The hourly load of one day of the last month")
+RECORD(RF_REC_STAFF_PASSWORD, STATE "staff/*.json", 4 * KIB, 1, 0, "The password hash of a staff account")
 RECORD(RF_REC_VPN_USERS, STATE "vpn-users.json", MIB, 0, 0,
        "Whether the domain had the VPN peers' users at the last check")
 RECORD(RF_REC_STATE_HOLDER, STATE "guest-state.json", 4 * KIB, 0, IF_CHANGED,
@@ -119,11 +122,12 @@ RECORD(RF_REC_UPLINK_ROLLBACK, RF_CONFIG_DIR "/uplink-rollback.json", MIB, 0, ST
 
 RECORD(RF_REC_UNSAVED_ALERTS, BOOT "alerts.json", 16 * MIB, 0, IF_CHANGED, "`alerts.json` while its volume is full")
 RECORD(RF_REC_ANSWERS, BOOT "cluster-answers.json", 4 * MIB, 0, IF_CHANGED, "The other members' last answers")
-RECORD(RF_REC_LOAD, BOOT "load.json", 64 * MIB, 0, 0, "The load history")
+RECORD(RF_REC_LOAD, BOOT "load.json", 64 * MIB, 0, 0, "The last sample of the load counters")
 RECORD(RF_REC_PROBE_RESULT, BOOT "probes/*/*.json", MIB, 0, 0, "The last result of a guest's probe")
 RECORD(RF_REC_LOGIN_PASS, BOOT "login-passes/*/*", 64 * KIB, 0, 0, "The last successful login of a guest's probe")
 RECORD(RF_REC_SMART, BOOT "smart.json", MIB, 0, IF_CHANGED, "The disks' SMART data; smartd's hook removes it")
 RECORD(RF_REC_ACTOR, BOOT "actors/*", 64 * KIB, 0, 0, "The admin for whom a session or unit runs")
+RECORD(RF_REC_STAFF_QUERY, BOOT "actors/*+*", 0, 0, 0, "Marks that a staff session's query is in the audit log")
 RECORD(RF_REC_LIVE_PROGRESS, "/run/richtfest-backup/_live/progress.json", 16 * MIB, 0, 0,
        "The progress of live restores")
 

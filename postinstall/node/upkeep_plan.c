@@ -7,6 +7,7 @@
 #include "postinstall/harden/access.h"
 #include "postinstall/harden/cockpit_login.h"
 #include "postinstall/harden/export_password.h"
+#include "postinstall/host/staff.h"
 #include "postinstall/monitor/exporter.h"
 #include "postinstall/network/custom_rules.h"
 #include "postinstall/network/isolation.h"
@@ -14,7 +15,7 @@
 
 #include <string.h>
 
-enum { LANE_ACCESS = 89980, LANE_COCKPIT, LANE_EXPORTER, LANE_EXPORT, LANE_CUSTOM_RULES, LANE_PROTECTED };
+enum { LANE_ACCESS = 89980, LANE_COCKPIT, LANE_EXPORTER, LANE_EXPORT, LANE_CUSTOM_RULES, LANE_PROTECTED, LANE_STAFF };
 
 static json_t *digest_of(const char *root, const char *file)
 {
@@ -30,6 +31,9 @@ void rf_upkeep_facts(json_t *facts, const char *root)
                   rf_custom_rules_exist(root) ? json_true() : NULL, "export", digest_of(root, RF_EXPORT_SUDOERS),
                   "access", digest_of(root, RF_ACCESS_FILE), "exporter", digest_of(root, RF_EXPORTER_FILE), "cockpit",
                   rf_cockpit_login_state(root));
+    rf_autojson json_t *staff = rf_staff_present(root);
+    if (json_object_size(staff))
+        json_object_set(known, "staff", staff);
     if (json_object_size(known))
         json_object_set(facts, "upkeep", known);
 }
@@ -98,11 +102,24 @@ static void add_export_password(const rf_node_model *model, const char *digest, 
         add(plan, &rf_step_export_password, model, LANE_EXPORT, has_digest(digest, rule), title);
 }
 
+static void add_staff(const rf_node_model *model, const json_t *present, rf_plan *plan)
+{
+    rf_autojson json_t *wanted = rf_staff_wanted(model->profile);
+    rf_autofree char *title = NULL;
+    for (size_t i = 0; i < model->profile->access.staff_count; i++)
+        rf_append(&title, "%s %s (%s)",
+                  i ? "," : "Allow only these staff accounts:", model->profile->access.staff[i].name,
+                  rf_staff_role(&model->profile->access.staff[i]));
+    if (title || present)
+        add(plan, &rf_step_staff, model, LANE_STAFF, json_equal(present, wanted), title ?: "Delete the staff accounts");
+}
+
 void rf_restrictions_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan)
 {
     const json_t *known = json_object_get(facts, "upkeep");
     add_access(model, rf_json_string(known, "access"), plan);
     add_export_password(model, rf_json_string(known, "export"), plan);
+    add_staff(model, json_object_get(known, "staff"), plan);
     if (model->profile->access.cockpit_totp)
         add_cockpit_login(model, rf_json_string(known, "cockpit"), plan);
 }

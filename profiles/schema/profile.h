@@ -49,6 +49,15 @@ struct rf_admin {
     size_t recipient_keys_count;
 };
 
+enum rf_role { RF_ROLE_VIEWER, RF_ROLE_OPERATOR };
+
+struct rf_staff {
+    char *name;
+    enum rf_role role;
+    char **guests; /* an operator's */
+    size_t guests_count;
+};
+
 struct rf_size_band { /* inclusive bounds in bytes; 0: open */
     uint64_t min, max;
     uint64_t min_rounding, max_rounding; /* half the last digit of each bound as it was written: 0.05 TiB for "3.6T" */
@@ -284,6 +293,8 @@ typedef struct rf_profile {
         struct rf_admin_port ssh, cockpit;
         bool cockpit_totp;
         bool passwordless_export, fleet;
+        struct rf_staff *staff;
+        size_t staff_count;
     } access;
     struct rf_updates updates;
     struct rf_monitoring monitoring;
@@ -442,3 +453,12 @@ const struct rf_pool *rf_profile_own_ceph(const rf_profile *profile);
 /* A network pool's server or monitors, and those with the place on them; NULL for a local pool. The caller frees it. */
 char *rf_pool_server(const struct rf_pool *pool);
 char *rf_pool_source(const struct rf_pool *pool);
+
+/* That entry of `access.staff`, borrowed; NULL if there is none, or `name` is NULL. */
+const struct rf_staff *rf_profile_staff(const rf_profile *profile, const char *name);
+
+/* "viewer" or "operator". */
+const char *rf_staff_role(const struct rf_staff *staff);
+
+/* Whether this account may operate the guest. */
+bool rf_staff_operates(const struct rf_staff *staff, const char *guest);

@@ -45,6 +45,7 @@ void rf_rule_bridged(const struct rf_rule_run *run);
 
 /* rules_upkeep.c */
 void rf_rule_admin_access(const struct rf_rule_run *run);
+void rf_rule_staff(const struct rf_rule_run *run);
 void rf_rule_window(const struct rf_rule_run *run);
 void rf_rule_alerts(const struct rf_rule_run *run);
 void rf_rule_mail(const struct rf_rule_run *run);

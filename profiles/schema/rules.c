@@ -323,6 +323,9 @@ const struct rf_rule rf_rules[] = {
      "The source `vpn` requires VPN peers. `access.ssh.from` must list an address, unless it is `vpn` on a standalone "
      "node without encryption.",
      rf_rule_admin_access},
+    {"staff",
+     "The names in `access.staff` are unique and not those of admins. Only an operator has `guests`, which exist.",
+     rf_rule_staff},
     {"window", "`updates.window` excludes `unlock: passphrase`.", rf_rule_window},
     {"alerts", "`monitoring.email.user` requires `tls`. Webhook names are unique and not `email`.", rf_rule_alerts},
     {"mail", "`mail` needs `server` and `from`, and `user` requires `tls`. The scheme must fit the port.",

@@ -3,6 +3,7 @@
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "profiles/schema/rule.h"
+#include "profiles/values/system_names.h"
 
 #include <string.h>
 
@@ -65,6 +66,36 @@ void rf_rule_admin_access(const struct rf_rule_run *run)
     if (only_words && why_address_needed(profile))
         rf_rule_report(run, "access.ssh.from", "%s; add the address or network that you connect from",
                        why_address_needed(profile));
+}
+
+static void check_staff_name(const struct rf_rule_run *run, size_t index)
+{
+    const rf_profile *profile = run->profile;
+    const char *name = profile->access.staff[index].name;
+    rf_autofree char *path = rf_format("access.staff[%zu].name", index);
+    bool taken = rf_profile_staff(profile, name) != &profile->access.staff[index];
+    for (size_t i = 0; i < profile->node.admins_count; i++)
+        taken |= rf_same(profile->node.admins[i].name, name);
+    if (name && (rf_is_system_account(name) || rf_is_system_name(name)))
+        rf_rule_report(run, path, "\"%s\" is a system account or group; choose another name", name);
+    else if (name && taken)
+        rf_rule_report(run, path, "\"%s\" is already an admin or a staff account; choose another name", name);
+}
+
+void rf_rule_staff(const struct rf_rule_run *run)
+{
+    for (size_t i = 0; i < run->profile->access.staff_count; i++) {
+        const struct rf_staff *staff = &run->profile->access.staff[i];
+        rf_autofree char *path = rf_format("access.staff[%zu].guests", i),
+                         *role = rf_format("access.staff[%zu].role", i);
+        check_staff_name(run, i);
+        if (staff->guests_count && staff->role != RF_ROLE_OPERATOR && !rf_rule_broken(run, role))
+            rf_rule_report(run, path,
+                           "a viewer sees all guests and operates none; remove this, or set `role: operator`");
+        for (size_t k = 0; k < staff->guests_count; k++)
+            if (staff->guests[k] && !rf_profile_guest(run->profile, staff->guests[k]))
+                rf_rule_no_guest(run, NULL, path, staff->guests[k]);
+    }
 }
 
 void rf_rule_window(const struct rf_rule_run *run)

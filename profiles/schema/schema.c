@@ -66,7 +66,7 @@ static const struct rf_field profile_rows[] = {
      .min = 1,
      .max = 50,
      .element = &rf_admin_table,
-     .help = "The only accounts that can log in to the node. They use SSH keys and have full sudo rights.",
+     .help = "The accounts that can log in to the node with SSH. They use keys and have full sudo rights.",
      .example = "{name: jiku, ssh_keys: [ssh-ed25519 AAAA… name@place]}"},
 
     {.name = "node.reserve",

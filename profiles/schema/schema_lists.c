@@ -8,6 +8,7 @@
 #include "profiles/schema/patterns_uplink.h"
 
 #define ADMIN(member) offsetof(struct rf_admin, member)
+#define STAFF(member) offsetof(struct rf_staff, member)
 #define GUEST(member) offsetof(struct rf_guest, member)
 #define PEER(member) offsetof(struct rf_peer, member)
 #define BRIDGE(member) offsetof(struct rf_bridge, member)
@@ -44,6 +45,37 @@ static const struct rf_field admin_rows[] = {
 };
 
 const struct rf_table rf_admin_table = {admin_rows, RF_COUNT(admin_rows), sizeof(struct rf_admin), 0, 0};
+
+static const struct rf_choice roles[] = {{"viewer", RF_ROLE_VIEWER}, {"operator", RF_ROLE_OPERATOR}, {NULL, 0}};
+
+static const struct rf_field staff_rows[] = {
+    {.name = "name",
+     .type = &rf_type_text,
+     .offset = STAFF(name),
+     .required = true,
+     .pattern = &rf_pattern_user,
+     .help = "The account name on the node; not that of an admin or a system account.",
+     .example = "otto"},
+    {.name = "role",
+     .type = &rf_type_choice,
+     .offset = STAFF(role),
+     .required = true,
+     .choices = roles,
+     .help = "A `viewer` sees health, load, events and the lists of snapshots and backups. An `operator` also controls "
+             "the power, consoles, snapshots and manual backups of `guests`.",
+     .example = "operator"},
+    {.name = "guests",
+     .type = &rf_type_texts,
+     .offset = STAFF(guests),
+     .count_offset = STAFF(guests_count),
+     .max = RF_GUESTS_MAX,
+     .fallback_note = "none",
+     .pattern = &rf_pattern_guest_reference,
+     .help = "An operator's guests. A console can give root in the guest, so a domain controller is refused.",
+     .example = "[erp]"},
+};
+
+const struct rf_table rf_staff_table = {staff_rows, RF_COUNT(staff_rows), sizeof(struct rf_staff), 0, 0};
 
 static const struct rf_field data_disk_rows[] = {
     {.name = "size",

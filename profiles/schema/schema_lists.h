@@ -7,6 +7,7 @@
 extern const struct rf_table rf_admin_table;     /* node.admins */
 extern const struct rf_table rf_guest_table;     /* guests */
 extern const struct rf_table rf_peer_table;      /* access.vpn.peers */
+extern const struct rf_table rf_staff_table;     /* access.staff */
 extern const struct rf_table rf_bridge_table;    /* network.bridges */
 extern const struct rf_table rf_member_table;    /* cluster.nodes */
 extern const struct rf_table rf_directory_table; /* directories (directories.c) */

@@ -3,6 +3,8 @@
 
 #include "base/core/guard.h"
 #include "base/core/ip.h"
+#include "base/core/memory.h"
+#include "profiles/schema/profile.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -70,4 +72,25 @@ struct rf_smtp_address rf_smtp_address(const char *server)
     snprintf(address.host, sizeof(address.host), "%.*s", (int)(port ? (size_t)(port - host) : strlen(host)), host);
     address.port = port ? (unsigned)atoi(port + 1) : address.implicit_tls ? 465 : 25;
     return address;
+}
+
+const struct rf_staff *rf_profile_staff(const rf_profile *profile, const char *name)
+{
+    for (size_t i = 0; name && i < profile->access.staff_count; i++)
+        if (rf_same(profile->access.staff[i].name, name))
+            return &profile->access.staff[i];
+    return NULL;
+}
+
+const char *rf_staff_role(const struct rf_staff *staff)
+{
+    return staff->role == RF_ROLE_OPERATOR ? "operator" : "viewer";
+}
+
+bool rf_staff_operates(const struct rf_staff *staff, const char *guest)
+{
+    for (size_t i = 0; guest && staff->role == RF_ROLE_OPERATOR && i < staff->guests_count; i++)
+        if (rf_same(staff->guests[i], guest))
+            return true;
+    return false;
 }

@@ -17,10 +17,10 @@ static int show_seed(struct rf_call *call, rf_error **err)
     const struct options *options = call->options;
     const char *admin = call->words[0];
     bool known_admin = false;
-    for (size_t i = 0; i < call->node.profile->node.admins_count; i++)
-        known_admin |= strcmp(call->node.profile->node.admins[i].name, admin) == 0;
+    for (size_t i = 0; rf_totp_account(call->node.profile, i); i++)
+        known_admin |= strcmp(rf_totp_account(call->node.profile, i), admin) == 0;
     if (!known_admin)
-        return rf_fail(err, RF_USAGE, "%s is not in the profile's node.admins", admin);
+        return rf_fail(err, RF_USAGE, "%s is not in the profile's node.admins or access.staff", admin);
     if (options->renew && rf_totp_update("", call->node.profile, admin, err) < 0)
         return -1;
     rf_autosecret char *uri = rf_totp_uri("", call->node.profile, admin, err);
@@ -35,7 +35,7 @@ static int show_seed(struct rf_call *call, rf_error **err)
 
 const struct rf_subcommand rf_cmd_totp_show = {
     RF_COMMAND("totp show", "[--renew] [--json] ADMIN", show_seed),
-    .summary = "print an admin's TOTP seed for Cockpit, with a QR code",
+    .summary = "print the TOTP seed of an admin or a staff account, with a QR code",
     .help = "Scan the code with an authenticator app. The output is secret: it yields all of the admin's codes.\n",
     RF_OPTIONS(
         RF_FLAG(renew, "renew", "replace the seed first, for example after losing a phone", .effects = RF_CHANGES_NODE),
