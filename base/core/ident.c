@@ -3,6 +3,8 @@
 
 #include "base/core/memory.h"
 
+#include <crypt.h>
+#include <errno.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/random.h>
@@ -70,4 +72,15 @@ char *rf_password(size_t length)
             password[i] = random_character();
     } while (!complex_enough(password));
     return password;
+}
+
+char *rf_password_hash(const char *password, rf_error **err)
+{
+    rf_autofree struct crypt_data *scratch = rf_alloc(sizeof(*scratch));
+    rf_autofree char *salt = crypt_gensalt_ra("$y$", 0, NULL, 0);
+    char *hash = rf_strdup(salt ? crypt_rn(password, salt, scratch, sizeof(*scratch)) : NULL);
+    if (!hash)
+        rf_fail_errno(err, RF_FAILED, errno, "cannot hash the password");
+    explicit_bzero(scratch, sizeof(*scratch));
+    return hash;
 }

@@ -5,6 +5,8 @@
  */
 #pragma once
 
+#include "base/core/error.h"
+
 #include <stddef.h>
 
 #define RF_UUID_TEXT 37 /* 36 characters and the NUL */
@@ -21,3 +23,6 @@ void rf_uuid_random(char ret_text[RF_UUID_TEXT]);
 /* `length` random characters from an alphabet without look-alikes, from getrandom(2); at least one upper and lower case
  * letter and one digit, so that Samba's and PAM's complexity rules are met. The caller frees it by rf_free_secret. */
 char *rf_password(size_t length);
+
+/* For /etc/shadow, by yescrypt as in Debian. The caller frees it; NULL and *err on failure. */
+char *rf_password_hash(const char *password, rf_error **err);

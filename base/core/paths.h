@@ -27,6 +27,7 @@
 #define RF_STATE_LOCATIONS RF_STATE_DIR "/locations"          /* GUEST.json: its disks in further pools */
 #define RF_BASE_IMAGES RF_POOL_DIR "/base"                    /* guests' base images, from the medium */
 #define RF_BACKUP_WORK_DIR RF_POOL_DIR "/backup"              /* caches and unfinished restores */
+#define RF_TRANSFER_DIR RF_POOL_DIR "/transfer"               /* 0700: the web page's uploads and downloads */
 #define RF_CLONE_DIR RF_POOL_DIR "/clone.partial"             /* the export of a running `guest clone` */
 #define RF_HA_VOLUMES_DIR RF_POOL_DIR "/replicas"             /* the files below DRBD */
 #define RF_FETCHED_DIR RF_POOL_DIR "/fetched"                 /* 0700: what the node fetched, named by SHA-256 */

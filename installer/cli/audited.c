@@ -47,7 +47,7 @@ static const char *url_in(const char *word)
 }
 
 /* Any part of a URL but its host may be a token, such as the path of a share link. */
-static char *command_line(const struct rf_subcommand *command, int argc, char **argv)
+char *rf_audited_line(const struct rf_subcommand *command, int argc, char **argv)
 {
     char *line = rf_format("richtfest %s", command->name);
     for (int i = 1; i < argc; i++) {
@@ -67,7 +67,7 @@ int rf_run_audited(const struct rf_subcommand *command, int argc, char **argv)
     if (!is_logged(command, argc, argv) || geteuid() != 0 || !rf_exists(RF_STATE_PROFILE) || by_node())
         return rf_command_run(command, argc, argv);
     /* A refused argument may be a password, and so may that of a login or join until the command has accepted it. */
-    rf_autofree char *name = command_line(command, 0, argv), *line = command_line(command, argc, argv);
+    rf_autofree char *name = rf_audited_line(command, 0, argv), *line = rf_audited_line(command, argc, argv);
     const bool plain = !command->takes_secret && rf_command_check(command, argc, argv, NULL) == 0;
     rf_autojson json_t *actor = rf_actor();
     rf_audit_record(actor, "command", plain ? line : name);

@@ -26,21 +26,21 @@
     X(pool_login) X(pool_start) X(pool_prune) X(pool_forget) X(verify_boot) X(image_import) X(root_list) \
     X(root_deploy) X(root_rollback) X(root_snapshot) X(root_prune) X(root_good) X(root_carry) X(md_event) X(may_start) \
     X(watch_guests) X(watch_logins) X(monitor) X(login_limit) X(uplink) X(state_export) X(takeover) X(front_switch) \
-    X(batch) \
+    X(batch) X(as) X(download) \
     X(guest_list) X(guest_add) X(guest_set) X(guest_remove) \
-    X(guest_console) X(guest_start) X(guest_shutdown) X(guest_reboot) X(guest_snapshot) \
+    X(guest_screen) X(guest_console) X(guest_start) X(guest_shutdown) X(guest_reboot) X(guest_snapshot) \
     X(guest_rollback) X(guest_upgrade) X(guest_export) X(guest_inspect) X(guest_import) X(guest_cdrom) \
     X(guest_enroll_keys) X(guest_clone) X(guest_resize) X(guest_delete) X(guest_abandon) X(guest_move) \
     X(guest_replicate) X(guest_failover) X(guest_recover) X(guest_routes) \
     X(secrets_show) X(vpn_show) X(vpn_revoke) X(totp_show) X(user_list) X(user_add) X(user_import) X(user_set) \
     X(user_rename) X(user_disable) X(user_enable) X(user_reset) X(user_unlock) X(user_retire) X(group_list) \
-    X(group_add) X(group_remove) X(mail_login) X(mail_test) X(directory_login) X(admin_revoke) \
+    X(group_add) X(group_remove) X(mail_login) X(mail_test) X(directory_login) X(admin_revoke) X(staff_password) \
     X(backup_login) X(backup_run) X(backup_list) X(backup_restore) X(backup_confirm) X(backup_files) X(backup_test) \
     X(backup_check) X(backup_prune) X(backup_key) X(backup_restic) X(backup_copy) X(backup_pull) X(backup_due) \
-    X(backup_cleanup) \
+    X(backup_cleanup) X(backup_browse) \
     X(cluster_status) X(cluster_ticket) X(cluster_join) X(cluster_sync) X(cluster_confirm) X(cluster_takeover) \
-    X(cluster_remove) X(cluster_serve) X(cluster_drain) X(cluster_maintain) X(cluster_witness) X(ha_promote) \
-    X(ha_agent) X(ha_fence) X(ha_unfence) X(ha_follow) X(ha_apply)
+    X(cluster_remove) X(cluster_serve) X(cluster_drain) X(cluster_maintain) X(cluster_witness) X(cluster_run) \
+    X(ha_promote) X(ha_agent) X(ha_fence) X(ha_unfence) X(ha_follow) X(ha_apply)
 /* clang-format on */
 #define DECLARE(name) extern const struct rf_subcommand rf_cmd_##name;
 #define LIST(name) &rf_cmd_##name,

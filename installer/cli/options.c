@@ -129,6 +129,7 @@ struct rf_options_given rf_options_scan(const struct rf_option *known, int argc,
             continue;
         given.effects |= known[found - FIRST].effects;
         given.query |= known[found - FIRST].query;
+        given.admin_only = known[found - FIRST].staff ? given.admin_only : known[found - FIRST].name;
         given.json |= rf_same(known[found - FIRST].name, "json");
     }
     return given;

@@ -17,6 +17,7 @@ struct rf_option {
     bool many;        /* the member is a struct rf_argv, which gets every value */
     unsigned effects; /* enum rf_effect: what it adds to those of its command */
     bool query;       /* it makes the command only report, without events and without the effects of its row */
+    bool staff;       /* a staff account may use it */
 };
 
 /* The comparison inside sizeof is never computed: it makes the compiler refuse a member of another type. */
@@ -32,7 +33,8 @@ struct rf_option {
 #define RF_OPTION_ONCE(...) RF_OPTION_TEXT(__VA_ARGS__, .once = true)
 #define RF_OPTION_LIST(type, member, word, what, text) \
     {.name = word, .value = what, .offset = RF_MEMBER(type, member, struct rf_argv), .many = true, .help = text}
-#define RF_OPTION_JSON(text) {.name = "json", .offset = RF_NO_MEMBER, .help = text} /* read as the call's `json` */
+/* It is read as the call's `json`. */
+#define RF_OPTION_JSON(text) {.name = "json", .offset = RF_NO_MEMBER, .staff = true, .help = text}
 /* clang-format on */
 
 /*
@@ -52,6 +54,7 @@ int rf_options_check(const struct rf_option *known, int argc, char **argv, rf_er
 struct rf_options_given {
     unsigned effects;
     bool query, json;
+    const char *admin_only; /* the name of one that staff may not use, or NULL */
 };
 
 /* What the options in argv say together. Skips those that are wrong, and changes nothing. */

@@ -25,6 +25,14 @@ enum rf_effect {
     RF_WORKSTATION_ONLY = 1 << 13,
 };
 
+/* With which words a staff account may run a command; see installer/cli/roles.h. */
+enum rf_staff_words {
+    RF_STAFF_NEVER,
+    RF_STAFF_NODE,   /* any, if the command only reads the node's state */
+    RF_STAFF_GUEST,  /* the first names a guest */
+    RF_STAFF_GUESTS, /* all do, and there is at least one */
+};
+
 /* What the frame opens before the command runs; see installer/engine/on_node.h. */
 enum rf_access {
     RF_ACCESS_NONE,
@@ -69,7 +77,8 @@ struct rf_subcommand {
     enum rf_access access;
     enum rf_operation operation; /* set by RF_CLAIM */
     enum rf_output output;
-    unsigned effects;      /* required; options may add to them */
+    unsigned effects; /* required; options may add to them */
+    enum rf_staff_words staff;
     bool takes_secret;     /* a password may be among its words by mistake */
     bool unaudited;        /* not in the audit log, in spite of its effects */
     bool hidden;           /* for the project's own files: neither listed nor audited */

@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/storage/export_pause.h"
 #include "postinstall/model/record.h"
 #include "postinstall/monitor/load.h"
+#include "postinstall/monitor/load_history.h"
 #include "postinstall/network/protected.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/office/enforce.h"

@@ -11,7 +11,6 @@
 #include "profiles/values/timezone.h"
 #include "profiles/yaml/node.h"
 
-#include <crypt.h>
 #include <errno.h>
 #include <string.h>
 
@@ -111,11 +110,9 @@ enum rf_code rf_answer_build(const rf_profile *profile, const rf_machine *machin
 int rf_answer_set_password(struct rf_answer *answer, char **ret_password, rf_error **err)
 {
     rf_autosecret char *password = rf_password(PASSWORD_LENGTH);
-    rf_autofree struct crypt_data *scratch = rf_alloc(sizeof(*scratch));
-    rf_autofree char *salt = crypt_gensalt_ra("$y$", 0, NULL, 0); /* yescrypt, as in Debian */
-    const char *hash = salt ? crypt_rn(password, salt, scratch, sizeof(*scratch)) : NULL;
+    rf_autofree char *hash = rf_password_hash(password, err);
     if (!hash)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot hash the root password");
+        return -1;
     json_object_set_new(json_object_get(answer->tables, "global"), "root-password-hashed", json_string(hash));
     *ret_password = RF_STEAL(password);
     return 0;

@@ -7,6 +7,7 @@
 #include "installer/rpc/copy_verbs.h"
 #include "installer/rpc/move_client.h"
 #include "installer/rpc/move_verbs.h"
+#include "installer/rpc/remote_command.h"
 #include "installer/run/audit.h"
 #include "installer/status/cluster_status.h"
 #include "postinstall/backup/creation.h"
@@ -17,6 +18,7 @@
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/replicas.h"
+#include "postinstall/host/staff.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/replication/inquiry.h"
@@ -31,6 +33,13 @@ static int enforce_revocations(const struct rf_rpc_request *request, json_t **re
         return -1;
     *ret_result = rf_enforce_here(node.model, request->runner, true);
     return 0;
+}
+
+static int set_staff_password(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    (void)ret_result;
+    return rf_staff_set_password(request->runner, "", rf_json_field(request->args, "name"),
+                                 rf_json_field(request->args, "hash"), err);
 }
 
 const struct rf_rpc_verb rf_member_verbs[] = {
@@ -74,6 +83,9 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = RF_LOGIN_VERB, .handle = rf_verb_store_login},
     {.name = RF_YIELD_VERB, .handle = rf_verb_pool_yield},
     {.name = RF_USED_VERB, .handle = rf_verb_pool_used},
+    {.name = RF_RUN_CHECK_VERB, .handle = rf_verb_run_check},
+    {.name = RF_RUN_VERB, .stream = rf_verb_run},
+    {.name = RF_STAFF_PASSWORD_VERB, .handle = set_staff_password},
     /* end */
     {0},
 };

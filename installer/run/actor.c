@@ -27,12 +27,19 @@ int rf_actor_record(const char *unit, const json_t *actor, rf_error **err)
     return actor ? rf_record_save(record, actor, err) : rf_record_remove(record, err);
 }
 
+static json_t *recorded_for(const char *unit)
+{
+    if (rf_starts_with(unit, RF_ACTOR_SERVICE))
+        return json_loads(getenv(RF_ACTOR_VARIABLE) ?: "", 0, NULL);
+    return rf_record_load(rf_record("", RF_REC_ACTOR, unit));
+}
+
 json_t *rf_actor(void)
 {
     rf_autofree char *unit = rf_actor_unit(), *groups = NULL;
     rf_read_file("/proc/self/cgroup", FILE_MAX, &groups, NULL, NULL);
     /* Below user@UID.service, a user can give a scope any name. */
-    json_t *recorded = groups && !strstr(groups, "/user@") ? rf_record_load(rf_record("", RF_REC_ACTOR, unit)) : NULL;
+    json_t *recorded = groups && !strstr(groups, "/user@") ? recorded_for(unit) : NULL;
     if (recorded)
         return recorded;
     rf_autofree char *client = rf_ssh_client("/proc", getpid()),

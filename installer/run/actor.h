@@ -4,6 +4,10 @@
 
 #include "base/core/json.h"
 
+/* A service whose name begins like this has its actor in that environment variable. */
+#define RF_ACTOR_SERVICE "richtfest-command-"
+#define RF_ACTOR_VARIABLE "RICHTFEST_ACTOR"
+
 /* The name of this process's systemd unit, such as "session-4.scope". The caller frees it. */
 char *rf_actor_unit(void);
 

@@ -122,7 +122,8 @@ static char *sudoers(const rf_profile *profile, const struct rf_system_ids *ids)
                      "# Cockpit shows health and load before administrative access is turned on.\n"
                      "%sudo ALL=(root) NOPASSWD: /usr/bin/richtfest status --json --recorded, "
                      "/usr/bin/richtfest status --json --recorded --cluster, /usr/bin/richtfest guest list --json, "
-                     "/usr/bin/richtfest load --json, /usr/bin/richtfest load --json --history\n");
+                     "/usr/bin/richtfest load --json, /usr/bin/richtfest load --json --history, "
+                     "/usr/bin/richtfest load --json --hours *\n");
 }
 
 static char *export_sudoers(const rf_profile *profile, const struct rf_system_ids *ids)

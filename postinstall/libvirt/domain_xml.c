@@ -289,6 +289,11 @@ static void add_console(xmlNode *devices, const struct rf_node_guest *guest)
     rf_xml_add(channel, "target", "type", "virtio", "name", "org.qemu.guest_agent.0", NULL);
 }
 
+bool rf_guest_has_screen(const struct rf_node_guest *guest)
+{
+    return guest->recipe->plain || guest->recipe->fetch.manual;
+}
+
 static void add_screen(xmlNode *devices)
 {
     rf_xml_add(rf_xml_add(devices, "graphics", "type", "vnc", NULL), "listen", "type", "socket", NULL);
@@ -326,7 +331,7 @@ static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool w
     if (guest->bridge)
         add_lan(devices, guest);
     add_console(devices, guest);
-    if (guest->recipe->plain || guest->recipe->fetch.manual)
+    if (rf_guest_has_screen(guest))
         add_screen(devices);
     else if (rf_guest_foreign(guest))
         add_headless_video(devices);

@@ -32,3 +32,6 @@ bool rf_domain_pauses_on_error(const struct rf_node_guest *guest);
 /* Adds to a <domain> what the digest leaves out, because an existing definition can get it in place, without a snapshot
  * or a restart. Returns whether that changed it. Pure. */
 bool rf_domain_add_defaults(xmlNode *domain, const struct rf_node_guest *guest);
+
+/* Whether its domain has a VNC server. */
+bool rf_guest_has_screen(const struct rf_node_guest *guest);

@@ -7,7 +7,6 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/counters.h"
-#include "postinstall/model/record.h"
 
 #include <string.h>
 
@@ -81,30 +80,44 @@ json_t *rf_load_point(const json_t *before, const json_t *after)
                      guests);
 }
 
-static json_t *load_file(const rf_node_model *model)
+static const json_t *load_in(const json_t *point, const char *guest)
 {
-    json_t *file = rf_record_load(rf_record(model->root, RF_REC_LOAD, NULL));
-    if (json_is_array(json_object_get(file, "points")))
-        return file;
-    json_decref(file);
-    return json_pack("{s:[]}", "points");
+    return guest ? json_object_get(json_object_get(point, "guests"), guest) : json_object_get(point, "node");
 }
 
-int rf_load_record(const rf_node_model *model, const json_t *sample, rf_error **err)
+/* Of the points that have this guest, or of the node. */
+static json_t *mean(const json_t *points, const char *guest)
 {
-    rf_autojson json_t *file = load_file(model);
-    json_t *points = json_object_get(file, "points");
-    if (json_object_get(file, "sample"))
-        json_array_append_new(points, rf_load_point(json_object_get(file, "sample"), sample));
-    while (json_array_size(points) > RF_LOAD_POINTS)
-        json_array_remove(points, 0);
-    json_object_set_new(file, "sample", json_deep_copy(sample));
-    rf_autofree char *text = json_dumps(file, JSON_COMPACT);
-    return rf_record_write(rf_record(model->root, RF_REC_LOAD, NULL), text, err);
+    json_t *sums = json_object(), *value;
+    json_int_t count = 0;
+    const char *key;
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        json_t *load = (json_t *)load_in(json_array_get(points, i), guest);
+        count += load != NULL;
+        json_object_foreach(load, key, value)
+        {
+            json_object_set_new(sums, key, json_integer(rf_json_integer(sums, key, 0) + json_integer_value(value)));
+        }
+    }
+    json_object_foreach(sums, key, value)
+    {
+        json_integer_set(value, (json_integer_value(value) + count / 2) / count);
+    }
+    return sums;
 }
 
-json_t *rf_load_history(const rf_node_model *model)
+json_t *rf_load_average(const json_t *points)
 {
-    rf_autojson json_t *file = load_file(model);
-    return json_incref(json_object_get(file, "points"));
+    json_t *guests = json_object(), *load;
+    json_int_t time = 0;
+    const char *name;
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        time = rf_json_integer(json_array_get(points, i), "time", 0);
+        json_object_foreach(json_object_get(json_array_get(points, i), "guests"), name, load)
+        {
+            if (!json_object_get(guests, name))
+                json_object_set_new(guests, name, mean(points, name));
+        }
+    }
+    return json_pack("{s:I,s:o,s:o}", "time", time, "node", mean(points, NULL), "guests", guests);
 }

@@ -10,16 +10,11 @@
 
 #include "postinstall/model/node.h"
 
-#define RF_LOAD_POINTS 480 /* a day, at one point every three minutes */
-
 /* The caller owns it; NULL and *err on failure. */
 json_t *rf_load_sample(const rf_node_model *model, rf_error **err);
 
 /* Leaves out guests that were started between the samples. The caller owns it. Pure. */
 json_t *rf_load_point(const json_t *before, const json_t *after);
 
-/* Adds the point since the previously recorded sample to the history, which lasts until the node reboots. */
-int rf_load_record(const rf_node_model *model, const json_t *sample, rf_error **err);
-
-/* The recorded points, oldest first. The caller owns the array; never NULL. */
-json_t *rf_load_history(const rf_node_model *model);
+/* One point with the averages of these, at the time of the last. The caller owns it. Pure. */
+json_t *rf_load_average(const json_t *points);

@@ -72,7 +72,7 @@ virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_er
     }
     rf_fail(err, RF_FAILED,
             domain && strstr(name, RF_TRIAL_SUFFIX)
-                ? "%s is a trial copy, which Richtfest can only delete; use virsh or Cockpit for its console"
+                ? "%s is a trial copy, which has only its consoles and can be deleted"
             : domain ? "%s was not created by Richtfest; manage it with virsh or Cockpit"
                      : "there is no guest '%s'; 'richtfest guest list' lists the guests",
             name);
@@ -118,13 +118,14 @@ static json_t *describe(const rf_node_model *model, virDomainPtr domain)
     if (path && rf_domain_answers(domain))
         virDomainGetBlockInfo(domain, path, &disk, 0);
     virDomainGetAutostart(domain, &autostart);
-    return json_pack("{s:s,s:s*,s:s,s:i,s:I,s:I,s:s*,s:s*,s:s*,s:i,s:b,s:b,s:b,s:o*,s:o*}", "name", name, "recipe",
+    return json_pack("{s:s,s:s*,s:s,s:i,s:I,s:I,s:s*,s:s*,s:s*,s:i,s:b,s:b,s:b,s:o*,s:o*,s:b}", "name", name, "recipe",
                      recipe, "state", rf_domain_state_name(info.state), "cores", (int)info.nrVirtCpu, "memory",
                      (json_int_t)info.maxMem * 1024, "disk", (json_int_t)disk.capacity, "address",
                      guest ? guest->address : NULL, "lan", lan, "tuning", *tuning ? tuning : NULL, "snapshots",
                      snapshots > 0 ? snapshots : 0, "autostart", autostart, "in_profile", guest != NULL,
                      "restart_needed", rf_domain_restart_needed(domain), "data_disks",
-                     rf_domain_data_disk_sizes(domain), "pools", rf_disk_pools(model, name));
+                     rf_domain_data_disk_sizes(domain), "pools", rf_disk_pools(model, name), "screen",
+                     guest && rf_guest_has_screen(guest));
 }
 
 /* As the profile has them, then those that are kept, by name: libvirt's own order changes with each start. */
@@ -168,10 +169,20 @@ json_t *rf_guest_defined_disks(const rf_node_model *model, const char *name, rf_
     return domain ? rf_domain_disks(domain, err) : NULL;
 }
 
-int rf_guest_require_domain(const rf_node_model *model, const char *guest, rf_error **err)
+int rf_guest_consoles(const rf_node_model *model, const char *name, char **ret_screen, rf_error **err)
 {
-    rf_autodomain virDomainPtr domain = rf_guest_domain(model, guest, err);
-    return domain ? 0 : -1;
+    rf_autodomain virDomainPtr domain = strstr(name, RF_TRIAL_SUFFIX) ? rf_domain_require(model->libvirt, name, err)
+                                                                      : rf_guest_domain(model, name, err);
+    const int active = domain ? rf_domain_active(domain, err) : -1;
+    if (active <= 0)
+        return active ? -1 : rf_fail(err, RF_FAILED, "%s is not running; start it first", name);
+    rf_autofree char *text = virDomainGetXMLDesc(domain, 0);
+    if (!text)
+        return rf_libvirt_fail(err, "cannot read the definition of %s", name);
+    rf_autoxml xmlDoc *document = rf_xml_parse("domain", text, err);
+    const xmlNode *devices = document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
+    *ret_screen = rf_xml_attribute(rf_xml_child(rf_xml_child(devices, "graphics"), "listen"), "socket");
+    return document ? 0 : -1;
 }
 
 char *rf_guest_definition(const rf_node_model *model, const char *name)

@@ -11,13 +11,14 @@
  * where it is somebody else's. */
 virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_error **err);
 
-/* Fails unless libvirt has the guest, and it is one of this program. */
-int rf_guest_require_domain(const rf_node_model *model, const char *guest, rf_error **err);
+/* Fails unless this guest or trial copy runs here. *ret_screen, which the caller frees, is the path of its VNC socket, or
+ * NULL if it has no screen. */
+int rf_guest_consoles(const rf_node_model *model, const char *name, char **ret_screen, rf_error **err);
 
 /* Every guest of this program, in the order of the profile, then those that are kept by name: array of {"name",
  * "recipe", "state", "cores", "memory", "disk", "address", "lan" ("office 192.168.20.5/24"), "tuning", "snapshots",
- * "autostart", "in_profile", "restart_needed", "data_disks" (their sizes), "pools" (rf_disk_pools)}; what a guest
- * does not have is left out.
+ * "autostart", "in_profile", "restart_needed", "data_disks" (their sizes), "pools" (rf_disk_pools), "screen"};
+ * what a guest does not have is left out.
  * NULL and *err where libvirt can't be asked. The caller owns it. */
 json_t *rf_guest_list(const rf_node_model *model, rf_error **err);
 

@@ -19,12 +19,23 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define HELPER "files.helper"
 #define LVM "/usr/sbin/lvm"
 #define SCRIPT "/usr/lib/richtfest/backup-files"
 
 enum { MEMORY_MIB = 512, BOOT_SECONDS = 1800, PING_SECONDS = 10, COPY_SECONDS = 24 * 3600, SCRIPT_MAX = 65536 };
+
+struct rf_file_reader {
+    struct rf_backup *backup;
+    const char *snapshot;
+    rf_agent *agent;
+    rf_sandbox *sandbox;
+    rf_manifest *manifest;
+    char *scratch; /* the helper's output disk, or NULL */
+    uint64_t capacity;
+};
 
 static xmlNode *describe_disk(xmlNode *disk, const char *target, const char *serial)
 {
@@ -149,10 +160,8 @@ static int create_output(const char *path, uint64_t size, rf_error **err)
                                                     : 0;
 }
 
-static int place_output(const char *partial, const char *output, json_int_t bytes, uint64_t capacity, rf_error **err)
+static int place_output(const char *partial, const char *output, json_int_t bytes, rf_error **err)
 {
-    if (bytes < 0 || (uint64_t)bytes > capacity)
-        return rf_fail(err, RF_FAILED, "the helper VM reported an invalid size");
     if (truncate(partial, bytes) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", partial);
     if (rf_disk_flush(partial, err) < 0)
@@ -162,18 +171,20 @@ static int place_output(const char *partial, const char *output, json_int_t byte
     return 0;
 }
 
-static json_t *script_arguments(const struct rf_files_request *request, const rf_manifest *manifest,
-                                const char *snapshot, rf_error **err)
+/* The mounts of one request end with its mount namespace. */
+static json_t *script_arguments(const struct rf_files_request *request, const rf_file_reader *reader, rf_error **err)
 {
+    const rf_manifest *manifest = reader->manifest;
     const char *action = request->name ? request->output ? "fetch" : "find" : request->output ? "copy" : "list";
-    rf_autojson json_t *argv = json_pack("[s,s,s,s,o]", "/usr/bin/python3", "-", action, request->name ?: request->path,
-                                         json_sprintf("%zu", manifest->disks_count));
+    rf_autojson json_t *argv =
+        json_pack("[s,s,s,s,s,s,o]", "/usr/bin/unshare", "--mount", "/usr/bin/python3", "-", action,
+                  request->name ?: request->path, json_sprintf("%zu", manifest->disks_count));
     if (!argv) {
         rf_fail(err, RF_USAGE, "the path is not UTF-8; restore its directory instead");
         return NULL;
     }
     if (request->disk > manifest->disks_count) {
-        rf_fail(err, RF_FAILED, "backup %.8s has no disk %zu", snapshot, request->disk);
+        rf_fail(err, RF_FAILED, "backup %.8s has no disk %zu", reader->snapshot, request->disk);
         return NULL;
     }
     for (size_t number = 1; number <= manifest->disks_count; number++)
@@ -182,30 +193,98 @@ static json_t *script_arguments(const struct rf_files_request *request, const rf
     return RF_STEAL(argv);
 }
 
+void rf_file_reader_free(rf_file_reader *reader)
+{
+    if (!reader)
+        return;
+    rf_sandbox_free(reader->sandbox);
+    rf_agent_free(reader->agent);
+    rf_manifest_free(reader->manifest);
+    rf_guard_temporary(&reader->scratch);
+    free(reader);
+}
+
+static rf_file_reader *reader_new(struct rf_backup *backup, const char *snapshot, rf_error **err)
+{
+    rf_autofilereader rf_file_reader *reader = rf_alloc(sizeof(*reader));
+    *reader = (rf_file_reader){backup, snapshot, .agent = rf_agent_libvirt(backup->model->libvirt, HELPER),
+                               .sandbox = rf_sandbox_open(backup, err)};
+    reader->manifest = reader->sandbox ? rf_sandbox_manifest(reader->sandbox, snapshot, err) : NULL;
+    return reader->manifest ? RF_STEAL(reader) : NULL;
+}
+
+/* `output` names the file beside which the scratch file is created; without one, nothing can be copied. */
+static int reader_start(rf_file_reader *reader, const char *output, uint64_t limit, rf_error **err)
+{
+    struct rf_backup *backup = reader->backup;
+    reader->scratch = output ? rf_format("%s.partial-%d", output, (int)getpid()) : NULL;
+    reader->capacity = MIN(reader->manifest->size, limit);
+    if (output && create_output(reader->scratch, reader->capacity, err) < 0)
+        return -1;
+    rf_step_note(backup->env, "starting a helper VM to read backup %.8s", reader->snapshot);
+    /* The backup is attached after the boot: its file systems have the same UUIDs as the helper's own. */
+    if (boot(reader->sandbox, backup->model, reader->agent, reader->scratch, err) < 0 ||
+        attach_lvm(backup, reader->sandbox, err) < 0)
+        return -1;
+    return attach_disks(backup, reader->sandbox, reader->snapshot, reader->manifest->disks_count, err);
+}
+
+rf_file_reader *rf_file_reader_open(struct rf_backup *backup, const char *snapshot, const char *output, uint64_t limit,
+                                    rf_error **err)
+{
+    rf_autofilereader rf_file_reader *reader = reader_new(backup, snapshot, err);
+    return reader && reader_start(reader, output, MAX(limit - limit % RF_MIB, RF_MIB), err) == 0 ? RF_STEAL(reader)
+                                                                                                 : NULL;
+}
+
+size_t rf_file_reader_disks(const rf_file_reader *reader)
+{
+    return reader->manifest->disks_count;
+}
+
+/* The number of bytes that the answer has on the output disk, or -1. */
+static json_int_t copied_bytes(const rf_file_reader *reader, const json_t *answer, rf_error **err)
+{
+    const json_int_t bytes = rf_json_integer(answer, "bytes", -1);
+    return bytes < 0 || (uint64_t)bytes > reader->capacity
+               ? rf_fail(err, RF_FAILED, "the helper VM reported an invalid size")
+               : bytes;
+}
+
+/* The helper keeps its disk for the next request. XFS shares the blocks of the copy. */
+static int copy_output(const rf_file_reader *reader, const char *output, json_int_t bytes, rf_error **err)
+{
+    rf_autofd int from = open(reader->scratch, O_RDONLY | O_CLOEXEC);
+    rf_autofd int to = open(output, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    for (ssize_t done = 0; bytes > 0 || to < 0; bytes -= done)
+        if (to < 0 || (done = copy_file_range(from, NULL, to, NULL, (size_t)bytes, 0)) <= 0)
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", output);
+    return 0;
+}
+
+json_t *rf_file_reader_ask(rf_file_reader *reader, const struct rf_files_request *request, rf_error **err)
+{
+    rf_autojson json_t *argv = script_arguments(request, reader, err);
+    rf_autojson json_t *answer = argv ? run_script(reader->sandbox, reader->agent, argv, err) : NULL;
+    if (!answer || !request->output)
+        return RF_STEAL(answer);
+    const json_int_t bytes = copied_bytes(reader, answer, err);
+    return bytes < 0 || copy_output(reader, request->output, bytes, err) < 0 ? NULL : RF_STEAL(answer);
+}
+
 json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const struct rf_files_request *request,
                         rf_error **err)
 {
-    const rf_node_model *model = backup->model;
-    const char *output = request->output;
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(model->libvirt, HELPER);
-    rf_autotemporary char *partial = output ? rf_format("%s.partial-%d", output, (int)getpid()) : NULL;
-    rf_autosandbox rf_sandbox *sandbox = rf_sandbox_open(backup, err);
-    rf_automanifest rf_manifest *manifest = sandbox ? rf_sandbox_manifest(sandbox, snapshot, err) : NULL;
-    rf_autojson json_t *argv = manifest ? script_arguments(request, manifest, snapshot, err) : NULL;
-    if (!argv || (partial && create_output(partial, manifest->size, err) < 0))
+    rf_autofilereader rf_file_reader *reader = reader_new(backup, snapshot, err);
+    rf_autojson json_t *argv = reader ? script_arguments(request, reader, err) : NULL;
+    if (!argv || reader_start(reader, request->output, UINT64_MAX, err) < 0)
         return NULL;
-    rf_step_note(backup->env, "starting a helper VM to read backup %.8s", snapshot);
-    /* The backup is attached after the boot: its file systems have the same UUIDs as the helper's own. */
-    if (boot(sandbox, model, agent, partial, err) < 0 || attach_lvm(backup, sandbox, err) < 0 ||
-        attach_disks(backup, sandbox, snapshot, manifest->disks_count, err) < 0)
-        return NULL;
-    rf_autojson json_t *answer = run_script(sandbox, agent, argv, err);
-    rf_sandbox_free(RF_STEAL(sandbox));
+    rf_autojson json_t *answer = run_script(reader->sandbox, reader->agent, argv, err);
+    rf_sandbox_free(RF_STEAL(reader->sandbox));
     if (!answer && request->path)
         rf_wrap(err, "a path starts at its file system's root (--find searches for a name)");
-    const bool copied = output && (request->path || json_object_get(answer, "bytes"));
-    if (!answer ||
-        (copied && place_output(partial, output, rf_json_integer(answer, "bytes", -1), manifest->size, err) < 0))
-        return NULL;
-    return RF_STEAL(answer);
+    if (!answer || !request->output || (!request->path && !json_object_get(answer, "bytes")))
+        return RF_STEAL(answer);
+    const json_int_t bytes = copied_bytes(reader, answer, err);
+    return bytes < 0 || place_output(reader->scratch, request->output, bytes, err) < 0 ? NULL : RF_STEAL(answer);
 }

@@ -16,3 +16,19 @@ struct rf_files_request {
  * system type]}. The caller owns the result, which the guest's data determines. */
 json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const struct rf_files_request *request,
                         rf_error **err);
+
+/* A helper VM that answers several requests. While it exists, restore tests and other readers wait. */
+typedef struct rf_file_reader rf_file_reader;
+
+/* Borrows `backup` and `snapshot`. Copies, of at most `limit` bytes, pass through a scratch file beside `output`. */
+rf_file_reader *rf_file_reader_open(struct rf_backup *backup, const char *snapshot, const char *output, uint64_t limit,
+                                    rf_error **err);
+void rf_file_reader_free(rf_file_reader *reader);
+RF_GUARD(rf_file_reader, rf_file_reader_free);
+#define rf_autofilereader RF_CLEANUP(rf_guard_rf_file_reader)
+
+/* The number of disks in its backup. */
+size_t rf_file_reader_disks(const rf_file_reader *reader);
+
+/* As rf_backup_files, but only a request with a path can have an output. */
+json_t *rf_file_reader_ask(rf_file_reader *reader, const struct rf_files_request *request, rf_error **err);

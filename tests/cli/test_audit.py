@@ -46,7 +46,8 @@ def test_only_the_commands_that_read_are_not_logged(node):
     logged = {entry["message"].removeprefix("richtfest ") for entry in entries(node)}
     assert {name for name in names - logged if not name.endswith((" list", " inspect"))} == {
         "check", "inventory", "plan", "status", "load", "events", "audit", "profile show", "profile flatten", "new",
-        "handover", "recipe check", "cluster status", "report", "verify-boot"}
+        "handover", "recipe check", "cluster status", "report", "verify-boot",
+        "cluster run"}  # its command is logged where it runs
 
 
 @pytest.mark.parametrize(("flag", "count"), [("--list", 0), ("--delete", 2)])

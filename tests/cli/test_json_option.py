@@ -11,7 +11,7 @@ from test_commands import MACHINES, PROFILE, PROGRAM, TOP, run
 # These change something or write a file, and print at most progress and a confirmation.
 DOES_NOT_REPORT = {
     "new", "report", "unlock", "state export", "recipe seed", "image customize", "image netboot",
-    "guest console", "guest resize", "guest delete",
+    "guest console", "guest screen", "cluster run", "guest resize", "guest delete",
     "guest cdrom", "guest clone", "pool login", "pool start", "pool prune", "pool forget",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster maintain", "cluster witness", "ha promote", "alerts login",

@@ -97,6 +97,11 @@ static int make_remove(struct rf_call *call, const rf_profile *profile, struct r
 {
     rf_autofree char *path = rf_format("guests[%s]", call->words[0]);
     rf_edits_add(edits, RF_EDIT_UNSET, path, NULL);
+    for (size_t i = 0; i < profile->access.staff_count; i++) {
+        rf_autofree char *word = rf_format("access.staff[%zu].guests-=%s", i, call->words[0]);
+        if (rf_staff_operates(&profile->access.staff[i], call->words[0]) && rf_edits_parse(edits, "", word, err) < 0)
+            return -1;
+    }
     return require_guest(profile, call->words[0], err);
 }
 

@@ -337,6 +337,7 @@ const struct rf_subcommand rf_cmd_backup_list = {
     .words = {0, 1, "expected at most one guest"},
     .access = RF_ACCESS_PARTLY,
     .effects = RF_READS_NODE,
+    .staff = RF_STAFF_NODE,
 };
 
 const struct rf_subcommand rf_cmd_backup_restore = {

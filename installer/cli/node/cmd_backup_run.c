@@ -245,6 +245,7 @@ const struct rf_subcommand rf_cmd_backup_run = {
     RF_OPTIONS(RF_FLAG(full, "full", "read the whole disk instead of the changed segments"), RF_OPTION_EVENTS),
     JOB(RF_JOB_BACKUP, RF_MANY),
     .effects = RF_CHANGES_BACKUPS,
+    .staff = RF_STAFF_GUESTS,
 };
 
 const struct rf_subcommand rf_cmd_backup_test = {

@@ -46,10 +46,11 @@ const struct rf_subcommand rf_cmd_events = {
     RF_COMMAND("events", "[--limit N] [--json]", run),
     .summary = "list the node's latest completed and failed steps",
     .help = RF_STATE_EVENTS " has all events, including progress.\n",
-    RF_OPTIONS(RF_TEXT(limit, "limit", "N", "print the last N events (default: 50)"),
+    RF_OPTIONS(RF_TEXT(limit, "limit", "N", "print the last N events (default: 50)", .staff = true),
                RF_OPTION_JSON("print the events as a JSON array")),
     RF_DEFAULTS(.limit = "50"),
     .check = check,
     .access = RF_ACCESS_NODE,
     .effects = RF_READS_NODE,
+    .staff = RF_STAFF_NODE,
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest guest list, console, snapshot, rollback. */
+/* richtfest guest list, snapshot, rollback. */
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
@@ -14,10 +14,10 @@
 #include "postinstall/operations/supersede.h"
 #include "postinstall/restore/test_network.h"
 
-#include <errno.h>
 #include <string.h>
 #include <time.h>
 
+enum { STAFF_SNAPSHOTS_MAX = 10 };
 enum { AGENT_SECONDS = 30 }; /* what a guest's agent may take to answer after a rollback */
 
 static const char *or_dash(const char *text)
@@ -72,25 +72,7 @@ const struct rf_subcommand rf_cmd_guest_list = {
     RF_ONLY_JSON("print all details as JSON"),
     .access = RF_ACCESS_OPEN,
     .effects = RF_READS_NODE,
-};
-
-/* virsh does this well (its escape is Ctrl and ]); all that is ours is to know which guests are. */
-static int attach(struct rf_call *call, rf_error **err)
-{
-    if (rf_guest_require_domain(call->node.model, call->words[0], err) < 0)
-        return -1;
-    execlp("virsh", "virsh", "--connect", RF_LIBVIRT_URI, "console", call->words[0], (char *)NULL);
-    return rf_fail_errno(err, RF_FAILED, errno, "virsh");
-}
-
-const struct rf_subcommand rf_cmd_guest_console = {
-    RF_COMMAND("guest console", "GUEST", attach),
-    .summary = "attach to a guest's serial console",
-    .help = "Press Ctrl-] to detach. Guest accounts have no password; to log in, set one first:\n"
-            "    sudo virsh set-user-password GUEST ADMIN PASSWORD\n",
-    RF_ONE_GUEST,
-    .access = RF_ACCESS_OPEN,
-    .effects = RF_READS_GUEST | RF_CHANGES_GUEST,
+    .staff = RF_STAFF_NODE,
 };
 
 static void print_snapshots(const json_t *list)
@@ -124,6 +106,20 @@ static int check_snapshot(struct rf_call *call)
     return 0;
 }
 
+/* An operator cannot delete snapshots, and must not fill the pool with them. */
+static int check_staff_limit(const struct rf_call *call, const char *guest, rf_error **err)
+{
+    if (!rf_profile_staff(call->node.profile, getenv("SUDO_USER")))
+        return 0;
+    rf_autojson json_t *all = rf_guest_snapshots(call->node.model, guest, err);
+    size_t manual = 0;
+    for (size_t i = 0; i < json_array_size(all); i++)
+        manual += !rf_starts_with(rf_json_field(json_array_get(all, i), "name"), RF_SNAPSHOT_PREFIX);
+    if (manual >= STAFF_SNAPSHOTS_MAX)
+        return rf_fail(err, RF_BAD_MACHINE, "%s has %zu snapshots; ask an admin to delete some", guest, manual);
+    return all ? 0 : -1;
+}
+
 static int snapshot(struct rf_call *call, rf_error **err)
 {
     const struct options *options = call->options;
@@ -133,6 +129,8 @@ static int snapshot(struct rf_call *call, rf_error **err)
         return rf_call_print(call, rf_guest_snapshots(call->node.model, guest, err), print_snapshots);
     if (options->delete)
         return rf_guest_snapshot_delete(rf_call_runner(call), call->node.model, guest, name, err);
+    if (check_staff_limit(call, guest, err) < 0)
+        return -1;
     rf_autofree char *taken = rf_guest_snapshot(call->node.model, guest, name, &warning, err);
     if (warning)
         fprintf(stderr, "warning: %s\n", warning);
@@ -149,14 +147,16 @@ const struct rf_subcommand rf_cmd_guest_snapshot = {
     .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"
             "Snapshots whose names start with " RF_SNAPSHOT_PREFIX
             " are taken automatically before a change; the last three are kept for 30 days.\n",
-    RF_OPTIONS(RF_FLAG(list, "list", "list the guest's snapshots", .query = true, .effects = RF_READS_NODE),
-               RF_FLAG(delete, "delete", "remove the snapshot NAME", .effects = RF_DESTROYS_DATA),
-               RF_OPTION_JSON("print the list, or the new snapshot's event, as JSON")),
+    RF_OPTIONS(
+        RF_FLAG(list, "list", "list the guest's snapshots", .staff = true, .query = true, .effects = RF_READS_NODE),
+        RF_FLAG(delete, "delete", "remove the snapshot NAME", .effects = RF_DESTROYS_DATA),
+        RF_OPTION_JSON("print the list, or the new snapshot's event, as JSON")),
     .words = {1, 2, "expected a guest and an optional snapshot name"},
     .check = check_snapshot,
     RF_CLAIM(RF_OP_SNAPSHOT),
     .effects = RF_CHANGES_GUEST,
     .outlives_session = true,
+    .staff = RF_STAFF_GUEST,
 };
 
 static int bring_back(struct rf_call *call, rf_error **err)
@@ -188,4 +188,5 @@ const struct rf_subcommand rf_cmd_guest_rollback = {
     RF_CLAIM(RF_OP_ROLLBACK),
     .effects = RF_CHANGES_GUEST | RF_CHANGES_POWER,
     .outlives_session = true,
+    .staff = RF_STAFF_GUEST,
 };

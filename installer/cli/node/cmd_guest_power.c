@@ -51,6 +51,7 @@ const struct rf_subcommand rf_cmd_guest_start = {
             "Creates no disk and applies no profile change; 'richtfest apply --node' does that.\n",
     RF_OPTIONS(JSON_RESULT),
     POWER_CHANGE(RF_OP_START, rf_guest_start, "is running"),
+    .staff = RF_STAFF_GUEST,
 };
 
 const struct rf_subcommand rf_cmd_guest_shutdown = {
@@ -59,8 +60,10 @@ const struct rf_subcommand rf_cmd_guest_shutdown = {
     .help = "Waits up to five minutes. 'richtfest guest start' or 'richtfest apply --node' starts the guest again.\n"
             "A highly available guest stays off until then, even if its node fails or reboots.\n"
             "To keep a guest off, run 'richtfest guest set GUEST state=stopped'.\n",
-    RF_OPTIONS(RF_FLAG(force, "force", "cut the power at once; unsaved data in the guest is lost"), JSON_RESULT),
+    RF_OPTIONS(RF_FLAG(force, "force", "cut the power at once; unsaved data in the guest is lost", .staff = true),
+               JSON_RESULT),
     POWER_CHANGE(RF_OP_SHUTDOWN, rf_guest_shut_down, "is shut down"),
+    .staff = RF_STAFF_GUEST,
 };
 
 const struct rf_subcommand rf_cmd_guest_reboot = {
@@ -70,4 +73,5 @@ const struct rf_subcommand rf_cmd_guest_reboot = {
             "makes changed memory, cores, disks and NICs take effect.\n",
     RF_OPTIONS(JSON_RESULT),
     POWER_CHANGE(RF_OP_START, rf_guest_reboot, "is running again"),
+    .staff = RF_STAFF_GUEST,
 };

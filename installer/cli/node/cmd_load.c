@@ -3,9 +3,12 @@
 #include "base/core/units.h"
 #include "installer/cli/frame.h"
 #include "postinstall/monitor/load.h"
+#include "postinstall/monitor/load_history.h"
 
 struct options {
     bool history;
+    const char *hours, *guest;
+    unsigned span; /* in hours; 0: measure */
 };
 
 static void print_row(const char *when, const char *name, const json_t *load)
@@ -46,10 +49,23 @@ static json_t *measure(const rf_node_model *model, rf_error **err)
     return after ? json_pack("[o]", rf_load_point(before, after)) : NULL;
 }
 
+static int check(struct rf_call *call)
+{
+    struct options *options = call->options;
+    char *end = NULL;
+    const unsigned long span = options->hours ? strtoul(options->hours, &end, 10) : options->history ? 24 : 0;
+    if (end && (*end || span < 1 || span > RF_LOAD_HOURS_MAX))
+        return rf_usage(call, "--hours expects a number from 1 to %d", RF_LOAD_HOURS_MAX);
+    options->span = (unsigned)span;
+    return options->guest && !span ? rf_usage(call, "--guest requires --history or --hours") : 0;
+}
+
 static int run(struct rf_call *call, rf_error **err)
 {
     const struct options *options = call->options;
-    rf_autojson json_t *points = options->history ? rf_load_history(call->node.model) : measure(call->node.model, err);
+    const rf_node_model *model = call->node.model;
+    rf_autojson json_t *points =
+        options->span ? rf_load_history(model, time(NULL), options->span, options->guest) : measure(model, err);
     if (!points)
         return -1;
     if (!call->json) {
@@ -62,11 +78,16 @@ static int run(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_load = {
-    RF_COMMAND("load", "[--history] [--json]", run),
+    RF_COMMAND("load", "[--history | --hours N] [--guest GUEST] [--json]", run),
     .summary = "show the CPU, memory, disk and network load of the node and its guests",
-    .help = "Measures for one second. A guest's memory is what it occupies on the node. A reboot clears the history.\n",
-    RF_OPTIONS(RF_FLAG(history, "history", "print the three-minute averages of the last day instead"),
+    .help = "Measures for one second. A guest's memory is what it occupies on the node.\n",
+    RF_OPTIONS(RF_FLAG(history, "history", "print the three-minute averages of the last day instead", .staff = true),
+               RF_TEXT(hours, "hours", "N", "print the last N hours instead, up to 744; beyond 24, hourly averages",
+                       .staff = true),
+               RF_TEXT(guest, "guest", "GUEST", "leave the other guests out of the history", .staff = true),
                RF_OPTION_JSON("print the measurements as a JSON array")),
+    .check = check,
     .access = RF_ACCESS_LOOK,
+    .staff = RF_STAFF_NODE,
     .effects = RF_READS_NODE,
 };

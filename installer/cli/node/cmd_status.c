@@ -153,11 +153,13 @@ const struct rf_subcommand rf_cmd_status = {
             "Exit status 3: something is unhealthy.\n",
     RF_OPTIONS(RF_OPTION_JSON("print all details as JSON"),
                RF_FLAG(watch, "watch", "refresh every few seconds until interrupted"),
-               RF_FLAG(cluster, "cluster", "show all nodes and guests of the cluster"),
-               RF_FLAG(recorded, "recorded", "use the guests' last probe results instead of running the probes")),
+               RF_FLAG(cluster, "cluster", "show all nodes and guests of the cluster", .staff = true),
+               RF_FLAG(recorded, "recorded", "use the guests' last probe results instead of running the probes",
+                       .staff = true)),
     .check = check,
     .access = RF_ACCESS_LOOK,
     .effects = RF_READS_NODE,
+    .staff = RF_STAFF_NODE,
 };
 
 const struct rf_subcommand rf_cmd_cluster_status = {

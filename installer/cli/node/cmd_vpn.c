@@ -6,37 +6,14 @@
 #include "installer/cli/prompt.h"
 #include "postinstall/network/vpn.h"
 
-#include <string.h>
-
 struct options {
     bool qr;
 };
 
-/* Adds "qr": the rows of the code without its margin, with "1" for a dark module and "0" for a light one. */
-static int add_code(rf_runner *runner, json_t *document, const char *text, rf_error **err)
-{
-    struct rf_command command = {.argv = RF_ARGV("qrencode", "--type=ascii", "--margin=0"),
-                                 .input = text,
-                                 .input_size = strlen(text),
-                                 .secret = true};
-    rf_autoresult struct rf_result result = {0};
-    if (rf_run(runner, &command, &result, err) < 0)
-        return -1;
-    json_t *rows = json_array();
-    for (char *rest = result.out, *row; (row = strsep(&rest, "\n")) && *row;) {
-        const size_t width = strlen(row) / 2; /* qrencode prints each module twice */
-        for (size_t i = 0; i < width; i++)
-            row[i] = row[2 * i] == '#' ? '1' : '0';
-        json_array_append_new(rows, json_stringn(row, width));
-    }
-    explicit_bzero(result.out, result.out_size);
-    return json_object_set_new(document, "qr", rows);
-}
-
 static int print_document(struct rf_call *call, const char *text, bool qr, rf_error **err)
 {
     rf_autojson json_t *document = json_pack("{s:s,s:s}", "peer", call->words[0], "configuration", text);
-    if (qr && add_code(rf_call_runner(call), document, text, err) < 0)
+    if (qr && rf_add_qr_code(rf_call_runner(call), document, text, err) < 0)
         return -1;
     rf_print_json(json_incref(document));
     return 0;

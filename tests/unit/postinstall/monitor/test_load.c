@@ -22,33 +22,10 @@ static void a_point_is_the_average_between_samples(void **state)
     assert_int_equal(json_object_size(json_object_get(gap, "guests")), 0);
 }
 
-static void the_history_keeps_the_newest_points(void **state)
-{
-    (void)state;
-    struct fixture fixture;
-    fixture_open(&fixture, NULL, rf_runner_dry());
-    rf_autojson json_t *full = json_pack("{s:o,s:[]}", "sample", sample(1000, 1, 0), "points");
-    for (int i = 0; i < RF_LOAD_POINTS; i++)
-        json_array_append_new(json_object_get(full, "points"), json_pack("{s:i}", "time", i));
-    rf_autofree char *text = rf_json_text(full);
-    fixture_write(&fixture, "/run/richtfest/load.json", text, 0600);
-    rf_autojson json_t *next = sample(1180, 1, 0);
-    assert_int_equal(rf_load_record(fixture.model, next, NULL), 0);
-    rf_autojson json_t *points = rf_load_history(fixture.model);
-    assert_int_equal(json_array_size(points), RF_LOAD_POINTS);
-    assert_int_equal(rf_json_integer(json_array_get(points, 0), "time", -1), 1);
-    assert_int_equal(rf_json_integer(json_array_get(points, RF_LOAD_POINTS - 1), "time", -1), 1180);
-    fixture_write(&fixture, "/run/richtfest/load.json", "torn", 0600);
-    rf_autojson json_t *none = rf_load_history(fixture.model);
-    assert_true(json_is_array(none) && !json_array_size(none));
-    fixture_close(&fixture);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_point_is_the_average_between_samples),
-        cmocka_unit_test(the_history_keeps_the_newest_points),
     };
     return cmocka_run_group_tests_name("postinstall/monitor/load", tests, NULL, NULL);
 }

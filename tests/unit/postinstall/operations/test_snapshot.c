@@ -65,8 +65,9 @@ static void a_foreign_domain_is_left_alone(void **state)
 {
     (void)state;
     rf_autofree char *warning = NULL;
-    assert_int_equal(rf_guest_require_domain(fixture.model, "dc1", NULL), 0);
-    assert_int_equal(rf_guest_require_domain(fixture.model, "test", NULL), -1);
+    rf_autodomain virDomainPtr ours = rf_guest_domain(fixture.model, "dc1", NULL);
+    assert_non_null(ours);
+    assert_null(rf_guest_domain(fixture.model, "test", NULL));
     assert_null(rf_guest_snapshot(fixture.model, "test", "s", &warning, NULL));
 }
 

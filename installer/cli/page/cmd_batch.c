@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest batch: the steps of one action of the web page, which must not end when the page is closed. */
-#include "base/core/file.h"
+/*
+ * richtfest batch: the steps of one action of the web page, which must not end when the page is closed.
+ * Standard input has the line {"commands": [{"words", "input"}], "uploads": [{"name", "size"}]}, and then the uploads.
+ * The word {"upload": NAME} becomes that file's path. The files are deleted after the last command.
+ */
 #include "base/core/memory.h"
 #include "base/run/argv.h"
 #include "installer/cli/frame.h"
+#include "installer/cli/page/upload.h"
 
 #include <errno.h>
 #include <spawn.h>
@@ -12,7 +16,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { REQUEST_MAX = 4 * RF_PROFILE_MAX };
+static void insert_paths(json_t *words, const char *directory)
+{
+    for (size_t i = 0; directory && i < json_array_size(words); i++) {
+        const char *name = rf_json_string(json_array_get(words, i), "upload");
+        if (name)
+            json_array_set_new(words, i, json_sprintf("%s/%s", directory, name));
+    }
+}
 
 /* The command writes to this process's output itself, and is audited like any other. */
 static int run_one(const json_t *command, rf_error **err)
@@ -36,18 +47,27 @@ static int run_one(const json_t *command, rf_error **err)
     return WIFEXITED(status) ? WEXITSTATUS(status) : RF_FAILED;
 }
 
+static int receive(const json_t *uploads, struct rf_transfer *transfer, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    return rf_on_node_open_partly(&node, err) < 0 ? -1 : rf_upload_receive(node.model, uploads, transfer, err);
+}
+
 static int run(struct rf_call *call, rf_error **err)
 {
-    rf_autosecret char *text = NULL;
+    rf_autosecret char *line = NULL;
+    rf_autotransfer struct rf_transfer transfer = {0};
+    size_t capacity = 0;
     (void)call;
-    if (rf_read_fd(STDIN_FILENO, "standard input", REQUEST_MAX, &text, NULL, err) < 0)
-        return -1;
-    rf_autojson json_t *commands = json_loads(text, 0, NULL);
+    rf_autojson json_t *request = getline(&line, &capacity, stdin) > 0 ? json_loads(line, 0, NULL) : NULL;
+    const json_t *commands = json_object_get(request, "commands"), *uploads = json_object_get(request, "uploads");
     if (!json_is_array(commands))
-        return rf_fail(err, RF_USAGE, "expected a JSON array of commands, each with \"words\" and perhaps \"input\"");
-    int status = RF_OK;
-    for (size_t i = 0; status == RF_OK && i < json_array_size(commands); i++)
+        return rf_fail(err, RF_USAGE, "expected a line of JSON with \"commands\", each with \"words\"");
+    int status = json_array_size(uploads) ? receive(uploads, &transfer, err) : RF_OK;
+    for (size_t i = 0; status == RF_OK && i < json_array_size(commands); i++) {
+        insert_paths(json_object_get(json_array_get(commands, i), "words"), transfer.directory);
         status = run_one(json_array_get(commands, i), err);
+    }
     return status;
 }
 
