@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import subprocess
 from pathlib import Path
@@ -22,3 +23,14 @@ def acknowledged(console: Path) -> list[tuple[int, int]]:
     """The writes in a console log, as (boots so far, writes so far)."""
     text = console.read_text(errors="replace") if console.exists() else ""
     return [(int(boots, 16), int(writes, 16)) for boots, writes in re.findall(r"(\w{4}) (\w{4})\n", text)]
+
+
+def installer_iso(folder: Path, padding: int = 0) -> Path:
+    """An ISO on which installer.s installs this guest. It also has a file of `padding` random bytes."""
+    tree, iso = folder / "iso", folder / "Setup Größe 1.iso"
+    tree.mkdir(exist_ok=True)
+    (tree / "boot").write_bytes((boot_sector(folder, name="installer") + boot_sector(folder)).ljust(2048, b"\0"))
+    (tree / "padding").write_bytes(os.urandom(padding))
+    subprocess.run([host.need("xorrisofs", "xorriso"), "-quiet", "-o", iso, "-b", "boot", "-no-emul-boot",
+                    "-boot-load-size", "4", tree], check=True, capture_output=True)
+    return iso

@@ -32,6 +32,7 @@ def chromium(folder, address="127.0.0.1", seconds=120, names=None):
     from selenium.webdriver.chrome.service import Service
     options = webdriver.ChromeOptions()
     options.binary_location = host.need("chromium", "chromium")
+    options.add_experimental_option("prefs", {"download.default_directory": f"{folder}/downloads"})
     options.accept_insecure_certs = True
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
     for word in ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
@@ -100,6 +101,24 @@ class Page:
             else:
                 field.send_keys("\ue009a\ue000\ue003" + value)  # Ctrl+A, Backspace
 
+    def choose(self, name: str, *paths: object) -> None:
+        """Gives a dialog's file field these files."""
+        self.element(f"dialog input[type=file][name={name}]").send_keys("\n".join(map(str, paths)))
+
+    def press(self, code: str, key: str) -> None:
+        """The key at the position `code`, on a keyboard whose layout makes it `key`."""
+        for kind in ("keyDown", "keyUp"):
+            self.driver.execute_cdp_cmd("Input.dispatchKeyEvent", {"type": kind, "code": code, "key": key})
+
+    def picture(self, name: str) -> None:
+        """With RF_SCREENSHOTS=DIR, saves the window at the widths of a phone and a desktop."""
+        if folder := os.environ.get("RF_SCREENSHOTS"):
+            for suffix, width in (("-phone", 400), ("", 1440)):
+                self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                            {"width": width, "height": 950, "deviceScaleFactor": 1, "mobile": False})
+                time.sleep(0.5)
+                self.driver.save_screenshot(os.path.join(folder, f"{name}{suffix}.png"))
+
     def edit(self, old, new):
         """Replaces text in the profile editor."""
         self.element("textarea")
@@ -115,7 +134,8 @@ class Page:
 
     def errors(self):
         """Uncaught exceptions, failed requests and violations of the content security policy, since the last call."""
-        expected = ("favicon", "/assets/fonts/")  # Cockpit's stylesheet names fonts that it does not ship
+        # Cockpit's stylesheet names fonts that it does not ship, and noVNC probes for H.264 and asks for TLS.
+        expected = ("favicon", "/assets/fonts/", "VideoFrame", "secure context")
         messages = [entry["message"] for entry in self.driver.get_log("browser")]
         return [message for message in messages if not any(part in message for part in expected)]
 
@@ -126,6 +146,11 @@ class Page:
         self.wait(self.element("#login-user-input").is_displayed, "the login form")
         self.element("#login-user-input").send_keys(user)
         self.element("#login-password-input").send_keys(password + "\n")
+
+    def switch_user(self, url: str, user: str, password: str) -> None:
+        self.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})
+        self.log_in(url, user, password)
+        self.enter()
 
     def enter(self, name="richtfest"):
         self.driver.switch_to.default_content()

@@ -83,7 +83,7 @@ class PageNode(ContainerNode):
                  "echo 180000 >sync_speed")
         for name, words in {"status": "status --recorded", "sizes": "guest list", "load": "load",
                             "audit": "audit",
-                            "history": "load --history", "events": "events --limit 3", "profile": "profile show",
+                            "history": "load --hours 1", "events": "events --limit 3", "profile": "profile show",
                             "snapshots": "guest snapshot --list box", "backups": "backup list",
                             "vpn": "vpn show --qr laptop"}.items():
             found[name] = document(*words.split())

@@ -7,17 +7,18 @@ Object.assign(site, { calls: [], failing: {} });
 
 const NAMES = [
     [/^status .*--cluster/, "cluster"], [/^status .*--recorded/, "status"], [/^status/, "check"],
-    [/^guest list/, "sizes"], [/^load .*--history/, "history"], [/^guest snapshot .*--list/, "snapshots"],
+    [/^guest list/, "sizes"], [/^load .*--hours/, "history"], [/^guest snapshot .*--list/, "snapshots"],
     [/^guest/, "snapshot"], [/^backup list/, "backups"], [/^backup/, "backup"], [/^update/, "apply"],
     [/^user list/, "users"], [/^user import/, "import"], [/^group list/, "groups"],
 ];
 
 async function answer(call, take) {
-    const line = call.words.join(" "), name = NAMES.find(([pattern]) => pattern.test(line))?.[1] ?? call.words[0];
+    const line = call.words.join(" "), local = line.replace(/^cluster run \S+ /, "");
+    const name = NAMES.find(([pattern]) => pattern.test(local))?.[1] ?? local.split(" ")[0];
     const data = site.answers[name === "check" ? "status" : name];
     const refused = name === "plan" && call.input.includes("raid7");
     const events = take && data.map(event => JSON.stringify(event) + "\n");
-    if (call.superuser ? !site.admin : !site.passwordless.includes(line))
+    if (call.superuser ? !site.admin : !site.passwordless.some(rule => line.match(`^${rule.replace("*", ".*")}$`)))
         return { status: 1, output: "", message: "sudo: a password is required" };
     take?.(events[0]);
     if (site.held === name)
@@ -38,7 +39,7 @@ async function answer(call, take) {
 /** As `richtfest batch` does. */
 async function answerAll(batch, take) {
     let result;
-    for (const command of JSON.parse(batch.input)) {
+    for (const command of JSON.parse(batch.input).commands) {
         const call = { ...batch, ...command };
         site.calls.push(call);
         if ((result = await answer(call, take)).status)
@@ -64,6 +65,8 @@ cockpit.spawn = (argv, options) => {
             status ? failed({ problem: null, exit_status: status, message }, output) : done(output, message)),
     };
 };
+
+cockpit.user = async () => ({ name: "anna", groups: ["sudo"] });
 
 cockpit.dbus = () => ({
     proxy: () => ({

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The page's frame: theme, header, tabs and routing.
 
+import { account } from "./lib/commands.js";
 import { h, patch } from "./lib/dom.js";
 import { _, ago, duration, errorText } from "./lib/format.js";
+import { roleName } from "./lib/health.js";
 import { nodeVerdict } from "./lib/problems.js";
 import { checkNow, current, listeners, redraw, start, store } from "./lib/store.js";
 import { adminButton, alert, busy, button, row, state, subtle } from "./lib/widgets.js";
@@ -12,19 +14,19 @@ import * as overview from "./views/overview.js";
 
 /**
  * Views and dialogs are loaded on first use, because each file is a round trip through Cockpit's bridge.
- * @type {{path: string, label: string, load: () => Promise<View>}[]}
+ * @type {{path: string, label: string, load: () => Promise<View>, admins?: boolean}[]}
  */
 const TABS = [
     { path: "", label: _("Overview"), load: async () => overview },
     { path: "guests", label: _("Guests"), load: () => import("./views/guests.js") },
-    { path: "users", label: _("Users"), load: () => import("./views/users.js") },
+    { path: "users", label: _("Users"), load: () => import("./views/users.js"), admins: true },
     { path: "storage", label: _("Storage"), load: () => import("./views/storage.js") },
     { path: "nodes", label: _("Nodes"), load: () => import("./views/nodes.js") },
     { path: "backups", label: _("Backups"), load: () => import("./views/backups.js") },
     { path: "updates", label: _("Updates"), load: () => import("./views/updates.js") },
     { path: "events", label: _("Events"), load: () => import("./views/events.js") },
-    { path: "access", label: _("Access"), load: () => import("./views/access.js") },
-    { path: "profile", label: _("Profile"), load: () => import("./views/profile.js") },
+    { path: "access", label: _("Access"), load: () => import("./views/access.js"), admins: true },
+    { path: "profile", label: _("Profile"), load: () => import("./views/profile.js"), admins: true },
 ];
 
 let route = { tab: TABS[0], argument: "", view: /** @type {View["view"]} */ (overview.view) };
@@ -60,15 +62,18 @@ function header(status) {
              h("div", {},
                row(h("h1.pf-v6-c-title.pf-m-2xl", {}, hostname), h("span.rf-verdict", { id: "verdict" },
                                                                    state(nodeVerdict(status)))),
-               subtle([id, `Richtfest ${version}`, _("Uptime: $0", duration(uptime))].join(" · "))),
-             row(store.checking ? busy(_("Checking the guests…")) : adminButton(_("Check now"), checkNow),
+               subtle([id, `Richtfest ${version}`, _("Uptime: $0", duration(uptime)),
+                       ...account.staff ? [`${account.staff.name}: ${roleName(account.staff.role)}`] : []].join(" · "))),
+             row(store.checking ? busy(_("Checking the guests…")) : adminButton(_("Check now"), () => checkNow()),
                  adminButton(_("Hand-over document"), handover)));
 }
 
-const tabs = () => h("nav.pf-v6-c-tabs", { "aria-label": "Richtfest" }, h("ul.pf-v6-c-tabs__list", {}, TABS.map(tab =>
-    h(`li.pf-v6-c-tabs__item.${tab === route.tab ? "pf-m-current" : ""}`, {},
-      h("a.pf-v6-c-tabs__link", { href: `#/${tab.path}`, "aria-current": tab === route.tab && "page" },
-        h("span.pf-v6-c-tabs__item-text", {}, tab.label))))));
+const shownTabs = () => TABS.filter(tab => !tab.admins || !account.staff);
+
+const tabs = () => h("nav.pf-v6-c-tabs", { "aria-label": "Richtfest" }, h("ul.pf-v6-c-tabs__list", {},
+    shownTabs().map(tab => h(`li.pf-v6-c-tabs__item.${tab === route.tab ? "pf-m-current" : ""}`, {},
+        h("a.pf-v6-c-tabs__link", { href: `#/${tab.path}`, "aria-current": tab === route.tab && "page" },
+          h("span.pf-v6-c-tabs__item-text", {}, tab.label))))));
 
 /** @param {Task} task */
 function taskNotice(task) {

@@ -2,8 +2,14 @@
 // The parts of cockpit.js and of the commands' JSON output that the page uses.
 
 interface Process extends Promise<string> {
-    input(data: string | Uint8Array): Process;
-    stream(take: (text: string) => void): Process;
+    input(data: string | Uint8Array, more?: boolean): Process;
+    stream(take: (chunk: string | Uint8Array) => void): Process;
+}
+interface Channel {
+    addEventListener(name: "message", listener: (event: Event, data: any) => void): void;
+    addEventListener(name: "close", listener: (event: Event, options: Record<string, string>) => void): void;
+    send(data: string | Uint8Array): void;
+    close(problem: string): void;
 }
 interface ProcessError { problem: string | null; exit_status: number | null; message: string }
 interface Superuser { Current?: string; addEventListener(name: "changed", listener: () => void): void;
@@ -11,6 +17,9 @@ interface Superuser { Current?: string; addEventListener(name: "changed", listen
 declare const cockpit: {
     language: string;
     hidden: boolean;
+    transport: { csrf_token: string; uri(suffix: string): string };
+    channel(options: object): Channel;
+    user(): Promise<{ name: string; groups: string[] }>;
     addEventListener(name: "visibilitychange", listener: () => void): void;
     dbus(name: null, options: object): { proxy(name: string, path: string): Superuser };
     format(template: string, ...values: (string | number)[]): string;
@@ -37,7 +46,8 @@ interface Guest {
 }
 /** `node` is set for a guest on another cluster member. */
 interface PlacedGuest extends Guest { node?: string }
-interface GuestSize { name: string; cores: number; memory: number; disk: number; snapshots: number }
+interface GuestSize { name: string; cores: number; memory: number; disk: number; snapshots: number; screen?: boolean }
+interface Staff { name: string; role: string; guests: string[] }
 interface Disk { member: number; name: string | null; identity: string | null; size: number; why: string | null;
                  well: boolean; roles: Record<string, string> }
 interface Smart { name: string; passed?: boolean; temperature?: number; power_on_hours?: number; wear_percent?: number;
@@ -105,11 +115,12 @@ interface ProfileError { line: number | null; key: string | null; message: strin
 
 /** The latest answer of a command that is polled. `at` is when it arrived, in milliseconds by the browser's clock. */
 interface Source<T> { data: T | null; error: string | null; at: number }
-interface Command { words: string[]; input?: string }
+/** An `upload` stands for the path of that one of `files`. */
+interface Command { words: (string | { upload: string })[]; input?: string; files?: File[] }
 /** A command that edits the profile. `values` are its KEY=VALUE words, and `base` is the profile's checksum. */
-interface Edit { command: string[]; target?: string; values?: string[]; base?: string }
+interface Edit { command: string[]; target?: string; values?: string[]; base?: string; node?: string }
 interface Task { title: string; state: "running" | "done" | "failed"; started: number; steps: Map<string, RunEvent>;
-                 notes: string[]; hint?: string }
+                 notes: string[]; hint?: string; upload?: AbortController }
 interface DialogView { title: string; body: Child; buttons?: Child; closeLabel?: string; wide?: boolean }
 
 interface User { name: string; given: string; surname: string; mail: string; groups: string[]; disabled: boolean;

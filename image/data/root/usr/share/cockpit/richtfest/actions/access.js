@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// A VPN peer's QR code, and the hand-over document.
+// A VPN peer's QR code, a staff account's password, and the hand-over document.
 
-import { query, read } from "../lib/commands.js";
+import { query, read, request } from "../lib/commands.js";
 import { h } from "../lib/dom.js";
 import { _, errorText } from "../lib/format.js";
 import { redraw } from "../lib/store.js";
-import { adminButton, alert, busy, loaded } from "../lib/widgets.js";
+import { adminButton, alert, busy, facts, loaded } from "../lib/widgets.js";
 import { download, field, openDialog, radios } from "./dialog.js";
 
 const QUIET_ZONE = 4; // modules, as ISO/IEC 18004 requires
@@ -40,6 +40,32 @@ export async function showPeer(peer) {
         answer.error = errorText(error);
     }
     redraw();
+}
+
+/**
+ * The result has a dialog of its own, so that the password is not lost if the first is closed early.
+ * @param {string} name
+ */
+export function newPassword(name) {
+    const title = _("New password for $0", name);
+    /** @param {{password: string, qr?: string[], warnings: string[]}} result */
+    const shown = ({ password, qr, warnings }) => [
+        warnings.map(warning => alert("warning", warning)),
+        facts([[_("User"), name], [_("Password"), h("code", { id: "password" }, password)]]),
+        h("p", {}, _("The password is shown only now.")),
+        qr && [h("p", {}, _("Scan this with an authenticator app, for the one-time codes of this node.")), qrCode(qr)],
+    ];
+    const create = async () => {
+        close();
+        const body = await request(["staff", "password", "--json", "--", name])
+            .then(result => () => shown(result), error => () => alert("danger", _("Failed"), errorText(error)));
+        openDialog(() => ({ title, body: body(), closeLabel: _("Close") }));
+    };
+    const close = openDialog(() => ({
+        title,
+        body: _("The account gets a new password, and its sessions end."),
+        buttons: adminButton(_("Create password"), create, { kind: "primary" }),
+    }));
 }
 
 /** @param {Status} status */

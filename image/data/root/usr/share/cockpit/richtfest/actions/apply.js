@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Shows a plan and applies it: for a form, an edited profile, or a new disk.
 
-import { query, read } from "../lib/commands.js";
+import { on, query, read } from "../lib/commands.js";
 import { h } from "../lib/dom.js";
 import { _, errorText } from "../lib/format.js";
+import { hostStatus } from "../lib/health.js";
 import { redraw, store } from "../lib/store.js";
 import { adminButton, alert, busy, icon, subtle } from "../lib/widgets.js";
 import { valueList } from "./changes.js";
@@ -25,17 +26,25 @@ const diskWarning = disks => disks.length > 0 &&
     alert("warning", _("These disks are added to the arrays and overwritten"),
           disks.map(disk => h("div", {}, `${disk.name}: ${disk.identity}`)));
 
-/** Applying any profile also adds the disks that are waiting. */
-export const newDiskWarning = () => diskWarning(store.status.data?.storage.joining ?? []);
+/**
+ * Applying any profile also adds the disks that are waiting.
+ * @param {PlacedGuest} guest
+ */
+export const newDiskWarning = guest =>
+    store.status.data && diskWarning(hostStatus(store.status.data, guest)?.storage.joining ?? []);
 
-/** `status` fails if the stored profile is invalid. @returns {Promise<NewDisk[]>} */
-const newDisks = () => query(["status", "--json", "--recorded"]).then(status => status.storage.joining, () => []);
+/**
+ * `status` fails if the stored profile is invalid.
+ * @param {string} [node] @returns {Promise<NewDisk[]>}
+ */
+const newDisks = node =>
+    query(on(node, ["status", "--json", "--recorded"])).then(status => status.storage.joining, () => []);
 
-/** @param {string} [text] default: the stored profile @returns {Promise<Plan>} */
-async function planText(text) {
+/** @param {string} [text] default: the stored profile @param {string} [node] @returns {Promise<Plan>} */
+async function planText(text, node) {
     const [{ text: stored, sha256: base }, disks] =
-        await Promise.all([query(["profile", "show", "--json"]), newDisks()]);
-    const { ok, output, message } = await read(["plan", "--json", "-"], { input: text ?? stored });
+        await Promise.all([query(on(node, ["profile", "show", "--json"])), newDisks(node)]);
+    const { ok, output, message } = await read(on(node, ["plan", "--json", "-"]), { input: text ?? stored });
     if (!output)
         throw new Error(message);
     const answer = JSON.parse(output);
@@ -43,7 +52,7 @@ async function planText(text) {
              warnings: ok ? message : "", disks, stored, base, text };
 }
 
-/** @param {Edit} edit @param {string[]} options @returns {Command} */
+/** @param {Edit} edit @param {string[]} options */
 const editCommand = ({ command, target, values, base }, ...options) => ({
     words: [...command, "--json", ...options, ...base ? ["--replaces", base] : [], "--", ...target ? [target] : [],
             ...values ? ["-"] : []],
@@ -53,7 +62,7 @@ const editCommand = ({ command, target, values, base }, ...options) => ({
 /** @param {Edit} edit @returns {Promise<Plan>} */
 async function planEdit(edit) {
     const { words, input } = editCommand(edit, "--dry-run");
-    const [answer, disks] = await Promise.all([query(words, { input }), newDisks()]);
+    const [answer, disks] = await Promise.all([query(on(edit.node, words), { input }), newDisks(edit.node)]);
     return { steps: [], errors: [], warnings: "", ...answer, stored: answer.before, disks };
 }
 
@@ -90,9 +99,9 @@ function stepList({ steps, warnings, disks }) {
  * The plan is made again when the admin confirms, because disks and the stored profile may have changed meanwhile.
  * `checked` gets the errors instead of the dialog, and `back` follows if nothing is applied.
  * @param {{title: string, makePlan: () => Promise<Plan>, commands: (plan: Plan) => Command[], base?: string,
- *          checked?: (errors: ProfileError[]) => void, back?: () => void}} request
+ *          node?: string, checked?: (errors: ProfileError[]) => void, back?: () => void}} request
  */
-function review({ title, makePlan, commands, base, checked, back }) {
+function review({ title, makePlan, commands, base, node, checked, back }) {
     const agreed = field(false);
     /** @type {Plan | null} */
     let plan = null;
@@ -110,7 +119,7 @@ function review({ title, makePlan, commands, base, checked, back }) {
             if (confirmed && !changed && !cancelled) {
                 applied = true;
                 close();
-                runTask(title, commands(plan));
+                runTask(title, commands(plan), { node });
             } else if (checked && plan.errors.length) {
                 close();
             }
@@ -163,8 +172,9 @@ export const reviewProfile = (base, text, checked) => review({
     commands: plan => [{ words: ["apply", "--json", "--replaces", plan.base, "-"], input: text }],
 });
 
-/** @param {string} title */
-export const reviewStored = title => review({ title, makePlan: planText, commands: () => [APPLY_STORED] });
+/** @param {string} title @param {string} [node] */
+export const reviewStored = (title, node) =>
+    review({ title, node, makePlan: () => planText(undefined, node), commands: () => [APPLY_STORED] });
 
 export const acceptDisks = () => reviewStored(_("Accept disk"));
 
@@ -174,7 +184,7 @@ export const acceptDisks = () => reviewStored(_("Accept disk"));
  * @param {{then?: Command[], checked?: (errors: ProfileError[]) => void, back?: () => void}} options
  */
 export const reviewEdit = (title, edit, { then = [], ...options } = {}) => review({
-    title, ...options, makePlan: () => planEdit(edit),
+    title, ...options, node: edit.node, makePlan: () => planEdit(edit),
     commands: ({ base, steps }) => [
         editCommand({ ...edit, base }, "--yes", ...steps.some(step => step.destroys) ? ["--accept-risks"] : []),
         ...then,

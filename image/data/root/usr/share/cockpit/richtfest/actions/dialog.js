@@ -2,9 +2,9 @@
 // Modal dialogs and their form fields.
 
 import { h, patch } from "../lib/dom.js";
-import { _ } from "../lib/format.js";
+import { _, size } from "../lib/format.js";
 import { listeners, redraw } from "../lib/store.js";
-import { button, subtle } from "../lib/widgets.js";
+import { button, row, subtle } from "../lib/widgets.js";
 
 /**
  * Shows `view`, which is redrawn with the page, and returns the function that closes it.
@@ -68,6 +68,26 @@ export const radios = (label, target, choices) =>
 export const checkbox = (label, target) =>
     h("label.rf-check", {}, h("input", { type: "checkbox", checked: target.value, onchange: bind(target, "checked") }),
       label);
+
+/**
+ * The browser's own control would forget its files when a form is shown again.
+ * @param {string} name @param {string} label @param {{value: File[]}} target @param {string} [help]
+ */
+export function fileInput(name, label, target, help) {
+    const onchange = (/** @type {{target: HTMLInputElement}} */ event) => {
+        target.value = [...event.target.files ?? []];
+        event.target.value = "";
+        redraw();
+    };
+    const choose = () => /** @type {HTMLElement} */ (document.querySelector(`dialog input[name=${name}]`)).click();
+    const clear = () => onchange({ target: document.createElement("input") });
+    return h("div.rf-field", { role: "group", "aria-label": label }, h("strong", {}, label),
+             h("input", { type: "file", name, multiple: true, hidden: true, onchange }),
+             row(button(_("Choose file"), choose, { small: true }),
+                 target.value.length > 0 && button(_("Clear"), clear, { small: true, kind: "link" })),
+             h("div.rf-message", {}, target.value.map(file => h("div", {}, `${file.name} (${size(file.size)})`))),
+             subtle(help));
+}
 
 /** @param {string} name @param {string} type @param {string} text */
 export function download(name, type, text) {

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Forms that edit the profile. They store nothing: the changed fields become the words of an editing command.
 
-import { query } from "../lib/commands.js";
+import { on, query } from "../lib/commands.js";
 import { h } from "../lib/dom.js";
 import { _, errorText } from "../lib/format.js";
 import { redraw } from "../lib/store.js";
 import { adminButton, alert, loaded, subtle } from "../lib/widgets.js";
 import { reviewEdit } from "./apply.js";
-import { openDialog } from "./dialog.js";
+import { fileInput, openDialog } from "./dialog.js";
 
 /**
  * `key` is relative to what the command edits. `type` is that of the schema or of a recipe's setting.
  * @typedef {{key: string, label: string, type: string, value?: any, choices?: string[], placeholder?: string,
- *            help?: string, required?: boolean}} Field
+ *            help?: string, required?: boolean, files?: {value: File[]}}} Field
  * @typedef {{title?: string, fields: Field[], folded?: boolean}} Section
  * @typedef {Record<string, string>} Typed what the admin has entered, by key
  * @typedef {{profile: StoredProfile, recipes: Recipe[]}} FormData
@@ -107,7 +107,7 @@ const concerns = ({ key }, field) => Boolean(key) &&
     [key, key?.replace(/\[\d+\]/g, "")].some(path => `.${path}.`.includes(`.${field.key}.`));
 
 /** @param {Field} field @param {Typed} typed @param {ProfileError[]} errors */
-const fieldView = (field, typed, errors) =>
+const fieldView = (field, typed, errors) => field.files ? fileInput(field.key, field.label, field.files, field.help) :
     h(`label.rf-field.${[...LONG_TEXTS, ...STRUCTURES].includes(field.type) ? "rf-whole" : ""}`,
       { id: `field-${field.key}` }, h("strong", {}, field.label),
       h(`span.pf-v6-c-form-control.${errors.length ? "pf-m-error" : ""}`, {}, control(field, typed, errors.length > 0)),
@@ -139,8 +139,9 @@ function formView(sections, typed, errors, unfolded) {
  * Shows a form, and then its plan. `edit` returns what to review, or nothing while the form is incomplete.
  * @param {string} title @param {(data: FormData, typed: Typed) => Section[]} layout
  * @param {(fields: Field[], typed: Typed, data: FormData) => (Edit & {then?: Command[]}) | false} edit
+ * @param {string} [node] the member whose profile is edited; default: this node
  */
-export async function openForm(title, layout, edit) {
+export async function openForm(title, layout, edit, node) {
     /** @type {Source<FormData>} */
     const source = { data: null, error: null, at: 0 };
     /** @type {Typed} */
@@ -154,7 +155,7 @@ export async function openForm(title, layout, edit) {
         const next = () => {
             close();
             if (wanted)
-                reviewEdit(title, { ...wanted, base: data.profile.sha256 },
+                reviewEdit(title, { node, base: data.profile.sha256, ...wanted },
                            { then: wanted.then, checked: found => { errors = found; }, back: open });
         };
         return { title, wide: true, body: loaded(source, () => formView(sections, typed, errors, unfolded)),
@@ -166,8 +167,8 @@ export async function openForm(title, layout, edit) {
     async function open() {
         show();
         try {
-            const [profile, recipes] = await Promise.all([query(["profile", "show", "--json"]),
-                                                          query(["recipe", "list", "--json"])]);
+            const [profile, recipes] = await Promise.all([query(on(node, ["profile", "show", "--json"])),
+                                                          query(on(node, ["recipe", "list", "--json"]))]);
             source.data = { profile, recipes };
         } catch (error) {
             source.error = errorText(error);

@@ -2,13 +2,16 @@
 // The forms for a new and an existing guest.
 
 import { _, memorySize, size } from "../lib/format.js";
+import { hostStatus } from "../lib/health.js";
 import { store } from "../lib/store.js";
 import { APPLY_STORED } from "./apply.js";
+import { field as holder } from "./dialog.js";
 import { asList, changedWords, openForm, schemaField, valueAt } from "./form.js";
+import { UPLOAD_HELP, mediaCommands } from "./media.js";
 
 /**
  * @typedef {import("./form.js").Field} Field @typedef {import("./form.js").Section} Section
- * @typedef {import("./form.js").Typed} Typed
+ * @typedef {import("./form.js").Typed} Typed @typedef {import("./form.js").FormData} FormData
  */
 
 const WINDOWS = "windows"; // `guest add` takes it for the recipe `custom` with the machine that Windows needs
@@ -19,7 +22,8 @@ const names = list => asList(list).map(entry => String(entry.name ?? entry.id ??
 /** @param {Status} status @param {StoredProfile} profile @param {any} guest @param {Recipe} [recipe] */
 function hardwareFields(status, profile, guest, recipe) {
     const field = schemaField(profile, "guests[].", guest), usual = recipe?.defaults;
-    const node = store.measured.at(-1)?.node, pool = status.guests.pool;
+    const node = status.node.id === store.status.data?.node.id ? store.measured.at(-1)?.node : undefined,
+        pool = status.guests.pool;
     return [
         field("cores", _("Cores"), { placeholder: usual && String(usual.cores), help: "" }),
         field("memory", _("Memory"), { placeholder: usual && size(usual.memory),
@@ -96,8 +100,8 @@ const settingFields = (recipe, guest) => (recipe?.settings ?? []).map(setting =>
  */
 const withSizeKey = word => word.replace(/^(data_disks\[\d+\])=(?=.)/, "$1.size=");
 
-/** @param {Status} status @param {string} name */
-export const editGuest = (status, name) => openForm(_("Edit $0", name), ({ profile, recipes }, typed) => {
+/** @param {Status} status of the guest's node @param {PlacedGuest} guest */
+export const editGuest = (status, { name, node }) => openForm(_("Edit $0", name), ({ profile, recipes }, typed) => {
     const guest = asList(profile.values?.guests).find(entry => entry.name === name) ?? {};
     const recipe = recipes.find(entry => entry.name === guest.recipe);
     return [{ fields: [...hardwareFields(status, profile, guest, recipe), ...dataDiskFields(guest)] },
@@ -106,50 +110,64 @@ export const editGuest = (status, name) => openForm(_("Edit $0", name), ({ profi
 }, (fields, typed) => {
     const values = changedWords(fields, typed).map(withSizeKey);
     return values.length > 0 && { command: ["guest", "set"], target: name, values };
-});
+}, node);
 
 /** @param {Recipe[]} recipes @param {Typed} typed */
 const chosenRecipe = (recipes, { recipe }) =>
     recipes.find(({ name }) => name === (recipe === WINDOWS ? "custom" : recipe));
 
-/**
- * What gives a guest without an image its system.
- * @param {string} name @param {string} path @returns {Command[]}
- */
-const installCommands = (name, path) => [
-    { words: /\.iso$/i.test(path) ? ["guest", "cdrom", "--", name, path]
-        : ["guest", "import", "--json", "--", name, path] },
-    APPLY_STORED,
+/** @typedef {{upload: {value: File[]}, drivers: {value: File[]}}} Files */
+
+/** @param {Files} files @param {boolean} windows @returns {Field[]} */
+const sourceFields = ({ upload, drivers }, windows) => [
+    { key: "upload", label: _("Upload"), type: "file", files: upload, help: UPLOAD_HELP },
+    { key: "source", label: _("Or a path on the node"), type: "text" },
+    ...windows ? [{ key: "drivers", label: _("Driver ISO"), type: "file", files: drivers, help: _("Optional") }] : [],
 ];
 
-/** @param {Status} status */
-export const newGuest = status => openForm(_("New guest"), ({ profile, recipes }, typed) => {
+/** @param {Status} status @param {Files} files @param {FormData} data @param {Typed} typed @returns {Section[]} */
+function newGuestLayout(status, files, { profile, recipes }, typed) {
     const recipe = chosenRecipe(recipes, typed), windows = typed.recipe === WINDOWS;
     const pools = [...names(profile.values?.storage?.pools), ...names(profile.values?.cluster?.pools)];
-    const field = schemaField(profile, "guests[].", {});
+    const field = schemaField(profile, "guests[].", {}), nodes = names(profile.values?.cluster?.nodes);
     const pool = field("pool", _("Pool"), { choices: pools, placeholder: "main", help: "" });
-    const source = { key: "source", label: _("ISO or VM"), type: "text",
-                     help: _("The path of an ISO, OVA, vzdump backup or disk image on the node") };
     const settings = settingFields(recipe, {}).map(one => windows ? { ...one, placeholder: "" } : one);
+    const host = hostStatus(status, { node: typed.node }) ?? status;
     return [
         { fields: [
             field("name", _("Name"), { required: true, help: "" }),
             field("recipe", _("Recipe"), { required: true, choices: [...new Set([...names(recipes), WINDOWS])],
                                            help: windows ? _("Your own Windows ISO or VM") : recipe?.title }),
-            ...recipe?.own_system ? [source] : [],
+            ...nodes.length ? [field("node", _("Node"), { choices: nodes, placeholder: status.node.id, help: "" })] : [],
         ] },
         ...recipe ? [
-            { fields: [...hardwareFields(status, profile, {}, windows ? undefined : recipe), ...dataDiskFields({}),
+            { fields: recipe.own_system ? sourceFields(files, windows) : [] },
+            { fields: [...hardwareFields(host, profile, {}, windows ? undefined : recipe), ...dataDiskFields({}),
                        ...pools.length ? [pool] : [], ...settings.filter(one => one.required)] },
             networkSection(profile, {}), backupSection(profile, {}, typed), clusterSection(profile, {}),
             { title: _("Settings"), folded: true, fields: settings.filter(one => !one.required) },
         ] : [],
     ];
-}, (fields, typed) => {
-    const name = typed.name?.trim(), source = fields.some(({ key }) => key === "source") && typed.source?.trim();
-    const keys = fields.filter(({ key }) => !["name", "recipe", "source", "bridge"].includes(key));
+}
+
+/** @param {Files} files @param {Field[]} fields @param {Typed} typed */
+function newGuestEdit(files, fields, typed) {
+    const name = typed.name?.trim(), shown = (/** @type {string} */ key) => fields.some(field => field.key === key);
+    const keys = fields.filter(({ key }) => !["name", "recipe", "node", "source", "bridge"].includes(key));
+    const media = shown("source") ? mediaCommands(name, {
+        files: files.upload.value, path: typed.source?.trim() ?? "", drivers: shown("drivers") ? files.drivers.value : [],
+    }) : [];
     return Boolean(name && typed.recipe) && {
         command: ["guest", "add", `--recipe=${typed.recipe}`, ...typed.bridge ? [`--bridge=${typed.bridge}`] : []],
-        target: name, values: changedWords(keys, typed), then: source ? installCommands(name, source) : [],
+        target: name, values: changedWords(keys, typed), then: media.length ? [...media, APPLY_STORED] : [],
+        ...typed.node && { node: typed.node, base: undefined }, // each member has a profile of its own
     };
-});
+}
+
+/** @param {Status} status */
+export function newGuest(status) {
+    /** @type {Files} */
+    const files = { upload: holder([]), drivers: holder([]) };
+    return openForm(_("New guest"), (data, typed) => newGuestLayout(status, files, data, typed),
+                    (fields, typed) => newGuestEdit(files, fields, typed));
+}

@@ -3,6 +3,7 @@
 
 import { h } from "../lib/dom.js";
 import { _, ago, dateTime } from "../lib/format.js";
+import { hostStatus } from "../lib/health.js";
 import { checkNow, current, now, store } from "../lib/store.js";
 import { alert } from "../lib/widgets.js";
 import { replicationOf } from "../views/replication.js";
@@ -10,43 +11,46 @@ import { APPLY_STORED, newDiskWarning } from "./apply.js";
 import { checkbox, field, radios, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
 
-/** @param {Guest} guest */
-export function snapshot({ name }) {
+/** @param {PlacedGuest} guest */
+export function snapshot({ name, node }) {
     const label = field("");
     confirmTask({
         title: _("Take a snapshot of $0", name),
         label: _("Take snapshot"),
+        node,
         body: () => [h("p", {}, _("A running guest is paused while its memory is saved.")),
                      textInput(_("Name"), label, _("Optional. The default is the current time."))],
         commands: () => [{ words: ["guest", "snapshot", "--json", "--", name, label.value.trim()].filter(Boolean) }],
     });
 }
 
-/** @param {Guest} guest @param {Snapshot} item */
-export const deleteSnapshot = ({ name }, item) => confirmTask({
+/** @param {PlacedGuest} guest @param {Snapshot} item */
+export const deleteSnapshot = ({ name, node }, item) => confirmTask({
     title: _("Delete a snapshot of $0", name),
     label: _("Delete"),
+    node,
     danger: true,
     body: () => _("Snapshot $0 is deleted permanently. The guest itself does not change.", item.name),
     commands: () => [{ words: ["guest", "snapshot", "--json", "--delete", "--", name, item.name] }],
 });
 
-/** @param {Status} status @param {Guest} guest @param {Snapshot} item */
-export function rollback(status, { name }, item) {
-    const reapply = field(!status.storage.joining.length);
+/** @param {Status} status @param {PlacedGuest} guest @param {Snapshot} item */
+export function rollback(status, guest, item) {
+    const { name, node } = guest, reapply = field(store.admin && !hostStatus(status, guest)?.storage.joining.length);
     confirmTask({
         title: _("Roll back $0", name),
         label: _("Roll back"),
+        node,
         danger: true,
         body: () => [
             alert("warning", _("Everything written in $0 since $1 is lost.", name, dateTime(item.taken)),
                   `${_("Snapshot")}: ${item.name}`),
-            checkbox(_("Apply the profile afterwards, to repeat later changes to it"), reapply),
-            reapply.value && newDiskWarning(),
+            store.admin && checkbox(_("Apply the profile afterwards, to repeat later changes to it"), reapply),
+            reapply.value && newDiskWarning(guest),
         ],
         commands: () => [{ words: ["guest", "rollback", "--json", "--", name, item.name] },
                          ...reapply.value ? [APPLY_STORED] : []],
-        after: checkNow, // the recorded probe results describe the guest before the rollback
+        after: () => checkNow(node), // the recorded probe results describe the guest before the rollback
     });
 }
 

@@ -3,8 +3,8 @@
 
 import { h } from "../lib/dom.js";
 import { _ } from "../lib/format.js";
-import { checkNow } from "../lib/store.js";
-import { adminButton, alert } from "../lib/widgets.js";
+import { checkNow, store } from "../lib/store.js";
+import { alert, button } from "../lib/widgets.js";
 import { APPLY_STORED, newDiskWarning, reviewEdit, reviewStored } from "./apply.js";
 import { checkbox, field, openDialog, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
@@ -12,73 +12,81 @@ import { confirmTask, runTask } from "./task.js";
 /** @param {string} verb @param {string} name @param {string[]} options @returns {Command} */
 const command = (verb, name, ...options) => ({ words: ["guest", verb, "--json", ...options, "--", name] });
 
-/** @param {string} name @param {string[]} values @returns {Edit} */
-const setting = (name, ...values) => ({ command: ["guest", "set"], target: name, values });
+/** @param {PlacedGuest} guest @param {string[]} values @returns {Edit} */
+const setting = ({ name, node }, ...values) => ({ command: ["guest", "set"], target: name, values, node });
 
-/** @param {Guest} guest */
-export const start = ({ name, stopped }) => stopped
-    ? reviewEdit(_("Start $0", name), setting(name, "state="))
-    : runTask(_("Start $0", name), [command("start", name)]).then(checkNow);
+/** @param {PlacedGuest} guest */
+export function start(guest) {
+    const { name, node, stopped } = guest, title = _("Start $0", name);
+    return stopped && store.admin ? reviewEdit(title, setting(guest, "state="))
+        : runTask(title, [command("start", name)], { node }).then(() => checkNow(node));
+}
 
-/** @param {Guest} guest */
-export const reboot = ({ name }) => confirmTask({
+/** @param {PlacedGuest} guest */
+export const reboot = ({ name, node }) => confirmTask({
     title: _("Reboot $0", name),
     label: _("Reboot"),
+    node,
     body: () => _("The guest is shut down and started again, with any changed hardware."),
     commands: () => [command("reboot", name)],
-    after: checkNow,
+    after: () => checkNow(node),
 });
 
-/** @param {Guest} guest */
-export function shutDown({ name }) {
-    const title = _("Shut down $0", name), keep = field(false), force = field(false);
-    const run = () => keep.value && !force.value ? reviewEdit(title, setting(name, "state=stopped"))
-        : runTask(title, [command("shutdown", name, ...force.value ? ["--force"] : [])]);
+/** @param {PlacedGuest} guest */
+export function shutDown(guest) {
+    const { name, node } = guest, title = _("Shut down $0", name), keep = field(false), force = field(false);
+    const run = () => keep.value && !force.value ? reviewEdit(title, setting(guest, "state=stopped"))
+        : runTask(title, [command("shutdown", name, ...force.value ? ["--force"] : [])], { node });
     openDialog(close => ({
         title,
         body: [checkbox(_("Cut the power, which loses unsaved data"), force),
-               h("div", {}, !force.value && checkbox(_("Keep it off, without alerts"), keep)),
+               h("div", {}, store.admin && !force.value && checkbox(_("Keep it off, without alerts"), keep)),
                (force.value || !keep.value) && h("p", {}, _("It starts again when the profile is next applied."))],
-        buttons: adminButton(force.value ? _("Power off") : _("Shut down"), () => {
+        buttons: button(force.value ? _("Power off") : _("Shut down"), () => {
             close();
             run();
         }, { kind: force.value ? "danger" : "primary" }),
     }));
 }
 
-/** @param {Guest} guest */
-export const keepOff = ({ name }) => reviewEdit(_("Keep $0 off", name), setting(name, "state=stopped"));
+/** @param {PlacedGuest} guest */
+export const keepOff = guest => reviewEdit(_("Keep $0 off", guest.name), setting(guest, "state=stopped"));
 
-/** @param {Guest} guest */
-export const keepDrift = ({ name, drift = {} }) => reviewEdit(
-    _("Keep the changes to $0", name),
-    setting(name, ...Object.entries(drift).map(([key, { actual }]) => `${key}=${actual}`)));
+/** @param {PlacedGuest} guest */
+export const keepDrift = guest => reviewEdit(
+    _("Keep the changes to $0", guest.name),
+    setting(guest, ...Object.entries(guest.drift ?? {}).map(([key, { actual }]) => `${key}=${actual}`)));
 
-/** @param {Guest} guest */
-export const undoDrift = ({ name }) => reviewStored(_("Undo the changes to $0", name));
+/** @param {PlacedGuest} guest */
+export const undoDrift = ({ name, node }) => reviewStored(_("Undo the changes to $0", name), node);
 
-/** @param {Guest} guest */
-export function clone({ name }) {
+/** @param {PlacedGuest} guest */
+export function clone(guest) {
+    const { name, node } = guest;
     const copy = field("");
     confirmTask({
         title: _("Clone $0", name),
         label: _("Clone"),
+        node,
         ready: () => copy.value.trim(),
         body: () => [textInput(_("Name"), copy, _("The copy is added to the profile and started.")),
-                     _("It has the same hostname, keys and passwords. Change them afterwards."), newDiskWarning()],
+                     _("It has the same hostname, keys and passwords. Change them afterwards."),
+                     newDiskWarning(guest)],
         commands: () => [{ words: ["guest", "clone", "--", name, copy.value.trim()] }, APPLY_STORED],
     });
 }
 
-/** @param {Guest} guest */
-export const remove = ({ name }) => reviewEdit(_("Remove $0", name), { command: ["guest", "remove"], target: name });
+/** @param {PlacedGuest} guest */
+export const remove = ({ name, node }) =>
+    reviewEdit(_("Remove $0", name), { command: ["guest", "remove"], target: name, node });
 
-/** @param {string} name of a guest that is no longer in the profile */
-export function deleteDisks(name) {
+/** @param {string} name of a guest that is no longer in the profile @param {string} [node] */
+export function deleteDisks(name, node) {
     const typed = field("");
     confirmTask({
         title: _("Delete $0", name),
         label: _("Delete"),
+        node,
         danger: true,
         ready: () => typed.value === name,
         body: () => [alert("warning", _("The disks and snapshots of $0 are deleted permanently.", name)),

@@ -5,7 +5,7 @@ import { change } from "../lib/commands.js";
 import { h } from "../lib/dom.js";
 import { _, duration, percent, size } from "../lib/format.js";
 import { redraw, refresh, store } from "../lib/store.js";
-import { adminButton, alert, bar, busy, icon, spinner, subtle } from "../lib/widgets.js";
+import { alert, bar, busy, button, icon, spinner, subtle } from "../lib/widgets.js";
 import { openDialog } from "./dialog.js";
 
 const REDRAW_MS = 1000; // a run may print hundreds of events at once
@@ -33,10 +33,17 @@ function stepItem(task, { state, title, step, message, done = 0, total, unit }) 
 }
 
 /** @param {Task} task */
+const uploading = task => task.state === "running" && Boolean(task.upload) &&
+    [...task.steps.values()].some(({ step, state }) => step?.startsWith("upload/") && state !== "done");
+
+addEventListener("beforeunload", event => [...store.tasks].some(uploading) && event.preventDefault());
+
+/** @param {Task} task */
 function summary(task) {
     const notes = task.notes.map(note => h("div.rf-message", {}, note));
     if (task.state === "running")
-        return [busy(_("Running for $0", duration((Date.now() - task.started) / 1000))), subtle(notes)];
+        return [busy(_("Running for $0", duration((Date.now() - task.started) / 1000))), subtle(notes),
+                uploading(task) && subtle(_("Keep this page open until the upload has finished."))];
     return task.state === "done"
         ? alert("success", _("Finished"), notes.length > 0 && notes)
         : alert("danger", _("Failed"), [notes, task.hint && h("p", {}, task.hint)]);
@@ -50,6 +57,7 @@ export const showTask = task => openDialog(() => ({
     title: task.title,
     body: [h("div", { id: `task-${task.state}` }, summary(task)),
            h("ul.rf-steps", {}, [...task.steps.values()].map(step => stepItem(task, step)))],
+    buttons: uploading(task) && button(_("Cancel upload"), () => task.upload?.abort()),
     closeLabel: task.state === "running" ? _("Continue in the background") : _("Close"),
 }), () => {
     if (task.state !== "running")
@@ -59,15 +67,17 @@ export const showTask = task => openDialog(() => ({
 
 /**
  * Runs the commands in turn, until one fails.
- * @param {string} title @param {Command[]} commands @param {string} [hint]
+ * @param {string} title @param {Command[]} commands @param {{hint?: string, node?: string}} options
  */
-export async function runTask(title, commands, hint) {
+export async function runTask(title, commands, { hint, node } = {}) {
     /** @type {Task} */
-    const task = { title, state: "running", started: Date.now(), steps: new Map(), notes: [], hint };
+    const task = { title, state: "running", started: Date.now(), steps: new Map(), notes: [], hint,
+                   upload: commands.some(({ files }) => files?.length) ? new AbortController() : undefined };
     const timer = setInterval(() => document.querySelector("dialog") && redraw(), REDRAW_MS);
     store.tasks.add(task);
     showTask(task);
-    const { ok, problem, message } = await change(commands, item => record(task, item));
+    const { ok, problem, message } =
+        await change(commands, item => record(task, item), { node, signal: task.upload?.signal });
     if (problem)
         task.notes.push(message, _("If the command has started, it continues on the node. See the events."));
     clearInterval(timer);
@@ -79,15 +89,15 @@ export async function runTask(title, commands, hint) {
 /**
  * Asks before running the commands.
  * @param {{title: string, label: string, body: () => Child, commands: () => Command[], danger?: boolean,
- *          ready?: () => unknown, hint?: string, after?: () => unknown}} action
+ *          ready?: () => unknown, hint?: string, node?: string, after?: () => unknown}} action
  */
-export const confirmTask = ({ title, label, body, commands, danger, ready = () => true, hint, after }) =>
+export const confirmTask = ({ title, label, body, commands, danger, ready = () => true, hint, node, after }) =>
     openDialog(close => ({
         title,
         body: body(),
-        buttons: adminButton(label, async () => {
+        buttons: button(label, async () => {
             close();
-            await runTask(title, commands(), hint);
+            await runTask(title, commands(), { hint, node });
             after?.();
         }, { kind: danger ? "danger" : "primary", disabled: !ready() }),
     }));

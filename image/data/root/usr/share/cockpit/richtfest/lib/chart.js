@@ -1,18 +1,27 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Load graphs.
 
+import { on } from "./commands.js";
 import { h } from "./dom.js";
-import { _, clockTime, memorySize, percent, rate } from "./format.js";
+import { _, clockTime, date, memorySize, percent, rate } from "./format.js";
+import { lookup } from "./lookup.js";
 import { current, now, redraw, store } from "./store.js";
 import { button, row } from "./widgets.js";
 
-const HOUR = 3600, DAY = 24 * HOUR;
-const GAP_SECONDS = 600; // the node records a point every three minutes
+const HOUR = 3600, DAY = 24 * HOUR, MONTH = 31 * DAY;
+const NO_GUEST = "-";
 
-let span = HOUR;
+let chosenSpan = HOUR;
 
 /** @typedef {{label: string, key: keyof Load}} Series */
 /** @typedef {{time: number, load: Load}[]} Points */
+/** @typedef {{points: Points, latest?: Load, span: number}} Graph */
+
+/**
+ * The node records a point every three minutes, and keeps hourly averages beyond a day.
+ * @param {number} span
+ */
+const gapSeconds = span => span > DAY ? 2 * HOUR : 600;
 
 /** @param {LoadPoint} point @param {string | null} guest null: the node */
 const loadOf = (point, guest) => guest === null ? point.node : point.guests[guest];
@@ -25,36 +34,42 @@ export function latestLoad(guest) {
 
 /**
  * The recorded points, then those measured since.
- * @param {string | null} guest @returns {Points}
+ * @param {string | null} guest @param {number} span @param {string} [node] another member @returns {Graph}
  */
-function pointsOf(guest) {
-    const history = store.history.data ?? [], end = history[history.length - 1]?.time ?? 0, start = now() - span;
-    return [...history, ...store.measured.filter(point => point.time > end)].flatMap(point => {
+function graphOf(guest, span, node) {
+    const words = ["load", "--json", "--hours", String(span / HOUR), "--guest", guest ?? NO_GUEST];
+    /** @type {LoadPoint[]} */
+    const history = (span === HOUR && !node ? store.history : lookup(on(node, words), 180)).data ?? [];
+    /** @type {LoadPoint[]} */
+    const measured = node ? lookup(on(node, ["load", "--json"]), 20).data ?? [] : store.measured;
+    const end = history.at(-1)?.time ?? 0, start = now() - span - gapSeconds(span);
+    const points = [...history, ...measured.filter(point => point.time > end)].flatMap(point => {
         const load = loadOf(point, guest);
-        return load && point.time >= start - GAP_SECONDS ? [{ time: point.time, load }] : [];
+        return load && point.time >= start ? [{ time: point.time, load }] : [];
     });
+    return { points, span, latest: node ? measured[0] && loadOf(measured[0], guest) : latestLoad(guest) };
 }
 
 /**
  * Splits the points wherever measurements are missing.
- * @param {Points} points
+ * @param {Graph} graph
  */
-function segments(points) {
+function segments({ points, span }) {
     /** @type {Points[]} */
     const result = [];
     points.forEach((point, index) => {
-        if (!index || point.time - points[index - 1].time > GAP_SECONDS)
+        if (!index || point.time - points[index - 1].time > gapSeconds(span))
             result.push([]);
         result[result.length - 1].push(point);
     });
     return result;
 }
 
-/** @param {Points} points @param {(keyof Load)[]} keys @param {number} top @param {string} label */
-function plot(points, keys, top, label) {
+/** @param {Graph} graph @param {(keyof Load)[]} keys @param {number} top @param {string} label */
+function plot(graph, keys, top, label) {
     const end = now();
-    const x = (/** @type {number} */ time) => (100 - 100 * (end - time) / span).toFixed(2);
-    const paths = keys.map((key, index) => segments(points).map(part => {
+    const x = (/** @type {number} */ time) => (100 - 100 * (end - time) / graph.span).toFixed(2);
+    const paths = keys.map((key, index) => segments(graph).map(part => {
         const line = part.map(({ time, load }) => `${x(time)} ${(99 - 98 * (load[key] ?? 0) / top).toFixed(1)}`);
         const area = `M${x(part[0].time)} 100L${line.join("L")}V100z`;
         return [h(`path.rf-area.rf-series-${index}`, { d: area }),
@@ -69,16 +84,17 @@ function plot(points, keys, top, label) {
  * @param {string} guest
  */
 export function sparkline(guest) {
-    const load = latestLoad(guest);
-    return h("div.rf-sparkline", {}, plot(pointsOf(guest), ["cpu"], 100, _("CPU")), load ? percent(load.cpu) : "–");
+    const graph = graphOf(guest, HOUR);
+    return h("div.rf-sparkline", {}, plot(graph, ["cpu"], 100, _("CPU")),
+             graph.latest ? percent(graph.latest.cpu) : "–");
 }
 
 /**
- * @param {string | null} guest @param {string} title @param {Series[]} series
+ * @param {Graph} graph @param {string} title @param {Series[]} series
  * @param {(value: number) => string} format @param {number} [limit] the top of the scale; default: by the peak
  */
-function chart(guest, title, series, format, limit) {
-    const points = pointsOf(guest), latest = latestLoad(guest), keys = series.map(({ key }) => key);
+function chart(graph, title, series, format, limit) {
+    const { points, latest, span } = graph, keys = series.map(({ key }) => key), tick = span > DAY ? date : clockTime;
     const peak = Math.max(1000, ...points.flatMap(({ load }) => keys.map(key => load[key] ?? 0)));
     const magnitude = 10 ** Math.floor(Math.log10(peak));
     const top = limit || Math.ceil(peak / magnitude) * magnitude;
@@ -86,27 +102,27 @@ function chart(guest, title, series, format, limit) {
              h("figcaption", {}, h("strong", {}, title), series.map(({ label, key }, index) =>
                  h(`span.rf-legend.rf-series-${index}`, {}, `${label} ${latest ? format(latest[key] ?? 0) : "–"}`))),
              h("div.rf-canvas", {}, h("span.rf-scale", {}, points.length ? format(top) : ""),
-               plot(points, keys, top, title)),
-             h("div.rf-axis", {}, [1, 0.5, 0].map(part => h("span", {}, clockTime(now() - part * span)))));
+               plot(graph, keys, top, title)),
+             h("div.rf-axis", {}, [1, 0.5, 0].map(part => h("span", {}, tick(now() - part * span)))));
 }
 
-/** @param {string | null} guest null: the node */
-export function loadCharts(guest) {
-    const memory = (latestLoad(guest) ?? pointsOf(guest).pop()?.load)?.memory_total;
+/** @param {string | null} guest null: the node @param {string} [node] the guest's, if that is another member */
+export function loadCharts(guest, node) {
+    const graph = graphOf(guest, chosenSpan, node), memory = (graph.latest ?? graph.points.at(-1)?.load)?.memory_total;
     return h("div.rf-charts", {},
-             chart(guest, _("CPU"), [{ label: "", key: "cpu" }], percent, 100),
-             chart(guest, _("Memory"), [{ label: "", key: "memory" }], memorySize, memory),
+             chart(graph, _("CPU"), [{ label: "", key: "cpu" }], percent, 100),
+             chart(graph, _("Memory"), [{ label: "", key: "memory" }], memorySize, memory),
              guest !== null && [
-                 chart(guest, _("Disk"), [{ label: _("read"), key: "read" }, { label: _("written"), key: "written" }],
+                 chart(graph, _("Disk"), [{ label: _("read"), key: "read" }, { label: _("written"), key: "written" }],
                        rate),
-                 chart(guest, _("Network"), [{ label: _("in"), key: "received" }, { label: _("out"), key: "sent" }],
+                 chart(graph, _("Network"), [{ label: _("in"), key: "received" }, { label: _("out"), key: "sent" }],
                        rate)]);
 }
 
 export function spanButtons() {
     const choice = (/** @type {string} */ label, /** @type {number} */ seconds) => button(label, () => {
-        span = seconds;
+        chosenSpan = seconds;
         redraw();
-    }, { kind: span === seconds ? "secondary" : "link", small: true });
-    return row(choice(_("Hour"), HOUR), choice(_("Day"), DAY));
+    }, { kind: chosenSpan === seconds ? "secondary" : "link", small: true });
+    return row(choice(_("Hour"), HOUR), choice(_("Day"), DAY), choice(_("Month"), MONTH));
 }

@@ -68,7 +68,8 @@ function patchChildren(parent, models) {
             node.replaceWith(model);
         } else if (node instanceof Element) {
             copyAttributes(element, wanted);
-            patchChildren(element, [...model.childNodes]);
+            if (!element.hasAttribute("data-foreign")) // a library owns its children
+                patchChildren(element, [...model.childNodes]);
         } else if (node.nodeValue !== model.nodeValue) {
             node.nodeValue = model.nodeValue;
         }

@@ -53,5 +53,9 @@ export const dateTime = time => new Date(typeof time === "number" ? time * 1000 
 /** @param {number} time seconds since 1970 */
 export const clockTime = time => new Date(time * 1000).toLocaleTimeString(cockpit.language, { timeStyle: "short" });
 
+/** @param {number} time seconds since 1970 */
+export const date = time => new Date(time * 1000)
+    .toLocaleDateString(cockpit.language, { day: "numeric", month: "short" });
+
 /** @param {unknown} error */
 export const errorText = error => error instanceof Error ? error.message : String(error);

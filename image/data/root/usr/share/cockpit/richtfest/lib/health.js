@@ -13,6 +13,9 @@ export const powerState = state => ({
     "not defined": _("Not created"), locked: _("Locked"), unknown: _("Unknown"), lost: _("Lost"),
 })[state] ?? state;
 
+/** @param {string} role */
+export const roleName = role => role === "operator" ? _("Operator") : _("Viewer");
+
 /** @param {Guest} guest */
 export function guestVerdict(guest) {
     if (guest.healthy)
@@ -97,3 +100,10 @@ export function allGuests(status) {
         return { ...entry, state, healthy: false, probes: [], ...report, node };
     })];
 }
+
+/**
+ * The status of the guest's node; nothing if that does not answer.
+ * @param {Status} status @param {{node?: string}} guest
+ */
+export const hostStatus = (status, { node }) =>
+    node ? current(store.cluster)?.nodes.find(({ id }) => id === node)?.status : status;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Answers that are requested only while a view shows them.
 
-import { query } from "./commands.js";
+import { on, query } from "./commands.js";
 import { errorText } from "./format.js";
-import { redraw, store } from "./store.js";
+import { mayRead, redraw, store } from "./store.js";
 
 /** @type {Map<string, Source<any> & {generation: number, busy: boolean}>} */
 const answers = new Map();
@@ -18,7 +18,7 @@ export function lookup(words, seconds) {
     answers.set(key, answer);
     if (!answer.busy && (answer.generation !== store.generation || Date.now() - answer.at > seconds * 1000)) {
         Object.assign(answer, { busy: true, generation: store.generation });
-        query(words)
+        query(words, { limited: !store.admin })
             .then(data => ({ data, error: null }), error => ({ data: null, error: errorText(error) }))
             .then(result => {
                 Object.assign(answer, result, { at: Date.now(), busy: false });
@@ -28,8 +28,15 @@ export function lookup(words, seconds) {
     return answer;
 }
 
-/** @param {string} guest @returns {Source<Snapshot[]>} */
-export const snapshotsOf = guest => lookup(["guest", "snapshot", "--json", "--list", "--", guest], 60);
+/** @param {PlacedGuest} guest @returns {Source<Snapshot[]>} */
+export const snapshotsOf = ({ name, node }) =>
+    lookup(on(node, ["guest", "snapshot", "--json", "--list", "--", name]), 60);
 
-/** @returns {Source<Backup[]>} */
-export const storedBackups = () => lookup(["backup", "list", "--json"], 600);
+/** @param {string} [node] @returns {Source<Backup[]>} */
+export const storedBackups = node => lookup(on(node, ["backup", "list", "--json"]), 600);
+
+/** @param {PlacedGuest} guest @returns {GuestSize | undefined} */
+export function sizeOf({ name, node }) {
+    const source = !node ? store.sizes : mayRead() ? lookup(on(node, ["guest", "list", "--json"]), 60) : null;
+    return source?.data?.find((/** @type {GuestSize} */ entry) => entry.name === name);
+}

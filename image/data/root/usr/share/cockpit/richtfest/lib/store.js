@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What the page knows about the node, and the polling that keeps it current.
 
-import { query } from "./commands.js";
+import { account, identify, on, query } from "./commands.js";
 import { errorText } from "./format.js";
 
 const CURRENT_MS = 120000;
@@ -51,6 +51,12 @@ export function redraw() {
  */
 export const current = from => !from.error && Math.abs(Date.now() - from.at) < CURRENT_MS ? from.data : null;
 
+/** Whether the account may see events and the lists of snapshots and backups. */
+export const mayRead = () => store.admin || Boolean(account.staff);
+
+/** @param {string} guest */
+export const mayOperate = guest => store.admin || Boolean(account.staff?.guests.includes(guest));
+
 /** Seconds since 1970 by the node's clock, which may differ from the browser's. */
 export const now = () => (store.status.data?.time ?? 0) + (Date.now() - store.status.at) / 1000;
 
@@ -60,9 +66,9 @@ export const now = () => (store.status.data?.time ?? 0) + (Date.now() - store.st
 const POLLS = [
     { into: store.status, words: ["status", "--json", "--recorded"], pause: 10000 },
     { into: store.sizes, words: ["guest", "list", "--json"], pause: 60000 },
-    { into: store.history, words: ["load", "--json", "--history"], pause: 180000 },
+    { into: store.history, words: ["load", "--json", "--hours", "1"], pause: 180000 },
     { into: store.load, words: ["load", "--json"], pause: 10000 },
-    { into: store.events, words: ["events", "--json", "--limit", "200"], pause: 30000, wanted: () => store.admin },
+    { into: store.events, words: ["events", "--json", "--limit", "200"], pause: 30000, wanted: () => mayRead() },
     { into: store.cluster, words: ["status", "--json", "--recorded", "--cluster"], pause: 20000,
       wanted: () => store.status.data?.cluster },
 ];
@@ -95,7 +101,7 @@ function tick() {
     for (const poll of store.status.data ? POLLS : POLLS.slice(0, 1))
         if (!poll.busy && Date.now() >= (poll.due ?? 0) && (!poll.wanted || poll.wanted()))
             request(poll);
-    if (store.admin && !checkedOnce && current(store.status)?.guests.guests.some(guest => guest.stale))
+    if (mayRead() && !checkedOnce && current(store.status)?.guests.guests.some(guest => guest.stale))
         checkNow();
 }
 
@@ -106,18 +112,22 @@ export function refresh() {
     redraw();
 }
 
-/** Runs the guests' probes, which records their results. */
-export async function checkNow() {
+/**
+ * Runs the guests' probes, which records their results.
+ * @param {string} [node] default: this one
+ */
+export async function checkNow(node) {
     if (store.checking)
         return;
     checkedOnce = store.checking = true;
     redraw();
-    store.checkError = await query(["status", "--json"]).then(() => null, errorText);
+    store.checkError = await query(on(node, ["status", "--json"])).then(() => null, errorText);
     store.checking = false;
     refresh();
 }
 
-export function start() {
+export async function start() {
+    await identify();
     const superuser = cockpit.dbus(null, { bus: "internal" }).proxy("cockpit.Superuser", "/superuser");
     const update = () => {
         const admin = !["none", "init", undefined].includes(superuser.Current);

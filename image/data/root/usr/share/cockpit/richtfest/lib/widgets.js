@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // PatternFly components.
 
+import { account } from "./commands.js";
 import { h } from "./dom.js";
 import { _, ago, dateTime } from "./format.js";
-import { current, now, store } from "./store.js";
+import { current, mayOperate, now, store } from "./store.js";
 
 const DISC = "M8 0a8 8 0 1 0 0 16A8 8 0 0 0 8 0z";
 const ICONS = {
@@ -58,12 +59,19 @@ export const button = (label, onclick, { kind = "secondary", small, disabled, ti
       h("span.pf-v6-c-button__text", {}, label));
 
 /**
- * A button that needs administrative access.
+ * A button that needs administrative access. Staff accounts do not see it.
  * @param {string} label @param {() => unknown} onclick @param {ButtonOptions} options
  */
-export const adminButton = (label, onclick, options = {}) => button(label, onclick, store.admin
+export const adminButton = (label, onclick, options = {}) => !account.staff && button(label, onclick, store.admin
     ? options
     : { ...options, disabled: true, title: _("This needs administrative access.") });
+
+/**
+ * A button for admins, and for the operators of that guest.
+ * @param {string} guest @param {string} label @param {() => unknown} onclick @param {ButtonOptions} options
+ */
+export const guestButton = (guest, label, onclick, options = {}) =>
+    (mayOperate(guest) ? button : adminButton)(label, onclick, options);
 
 /** @param {Tone} tone @param {string} title @param {Child} [detail] @param {Child} [action] */
 export const alert = (tone, title, detail, action) =>

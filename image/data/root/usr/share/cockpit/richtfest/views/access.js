@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // VPN peers and administrative access.
 
-import { showPeer } from "../actions/access.js";
+import { newPassword, showPeer } from "../actions/access.js";
 import { h } from "../lib/dom.js";
 import { _ } from "../lib/format.js";
+import { roleName } from "../lib/health.js";
 import { lookup } from "../lib/lookup.js";
 import { store } from "../lib/store.js";
-import { adminButton, card, facts, loaded, needsAdmin, table } from "../lib/widgets.js";
+import { adminButton, card, facts, loaded, needsAdmin, subtle, table } from "../lib/widgets.js";
 import { auditCard } from "./audit.js";
 
 const forms = () => import("../actions/node-forms.js");
@@ -24,14 +25,26 @@ const adminTable = ({ values }) => table([_("Name"), ""], (values?.node?.admins 
     (/** @type {{name: string}} */ { name }) => [name, h("div.rf-actions", {}, removeButton("node.admins", name))]),
 _("None"));
 
+/** @param {StoredProfile} profile */
+const staffTable = ({ values }) => table([_("Name"), _("Role"), ""], (values?.access?.staff ?? []).map(
+    (/** @type {Staff} */ { name, role, guests = [] }) => [
+        name, [roleName(role), subtle([guests].flat().join(", "))],
+        h("div.rf-actions", {}, adminButton(_("New password"), () => newPassword(name), { small: true }),
+          adminButton(_("Edit"), async () => (await forms()).editStaff(name), { small: true }),
+          removeButton("access.staff", name))]), _("None"));
+
+/** @param {(profile: StoredProfile) => Child} content */
+const fromProfile = content => store.admin ? loaded(lookup(["profile", "show", "--json"], 60), content) : needsAdmin();
+
 /** @param {Status} status */
 export const view = ({ vpn, security }) => [h(
     "div.rf-columns", {},
     card("vpn", "VPN", table([_("Device"), ""], vpn.peers.map(peerRow), _("The profile has no VPN peers.")),
          adminButton(_("Add device"), async () => (await forms()).addPeer(), { small: true })),
-    card("admins", _("Admins"),
-         store.admin ? loaded(lookup(["profile", "show", "--json"], 60), adminTable) : needsAdmin(),
+    card("admins", _("Admins"), fromProfile(adminTable),
          adminButton(_("Add admin"), async () => (await forms()).addAdmin(), { small: true })),
+    card("staff", _("Staff with limited rights"), fromProfile(staffTable),
+         adminButton(_("Add account"), async () => (await forms()).addStaff(), { small: true })),
     card("security", _("Administration"), facts([
         [_("SSH from"), security.ssh_from?.join(", ") ?? _("Everywhere")],
         [_("Cockpit from"), security.cockpit_from?.join(", ") ?? _("Everywhere")],

@@ -3,10 +3,10 @@
 
 import { h } from "../lib/dom.js";
 import { _, dateTime, duration, size } from "../lib/format.js";
-import { jobVerdict } from "../lib/health.js";
+import { allGuests, hostStatus, jobVerdict } from "../lib/health.js";
 import { storedBackups } from "../lib/lookup.js";
-import { store } from "../lib/store.js";
-import { adminButton, age, alert, bar, card, empty, facts, loaded, needsAdmin, state, subtle, table }
+import { mayRead } from "../lib/store.js";
+import { adminButton, age, alert, bar, card, empty, facts, guestButton, loaded, needsAdmin, state, subtle, table }
     from "../lib/widgets.js";
 
 export const backupActions = () => import("../actions/backup.js");
@@ -29,31 +29,38 @@ const guestRow = (jobs, guest) => [
     jobCell(findJob(jobs, "backup", guest)),
     jobCell(findJob(jobs, "backup-test", guest)),
     h("div.rf-actions", {},
-      adminButton(_("Back up"), async () => (await backupActions()).backUp(guest), { small: true }),
+      guestButton(guest, _("Back up"), async () => (await backupActions()).backUp({ name: guest }), { small: true }),
       adminButton(_("Test restore"), async () => (await backupActions()).testRestore(guest), { small: true })),
 ];
 
-/** @param {Status} status @param {Backup} backup @returns {Child[]} */
-function backupRow(status, backup) {
-    const guest = status.guests.guests.find(({ name }) => name === backup.guest);
+/** @param {PlacedGuest} guest @param {Backup} backup */
+const backupButtons = (guest, backup) => [
+    adminButton(_("Files"), async () => (await import("../actions/files.js")).browse(guest, backup), { small: true }),
+    adminButton(_("Trial"), async () => (await backupActions()).startTrial(guest, backup), { small: true }),
+    adminButton(_("Restore"), async () => (await backupActions()).restore(guest, backup), { small: true }),
+];
+
+/** @param {Backup} backup @param {PlacedGuest} [guest] @returns {Child[]} */
+function backupRow(backup, guest) {
     const taken = [dateTime(backup.time), backup.other_disk && subtle(_("Of another disk")),
                    backup.future && subtle(_("Dated in the future"))];
     return [backup.guest, taken, size(backup.size), h("code", {}, backup.id.slice(0, 8)),
-            h("div.rf-actions", {}, guest && adminButton(
-                _("Restore"), async () => (await backupActions()).restore(guest, backup), { small: true }))];
+            h("div.rf-actions", {}, guest && backupButtons(guest, backup))];
 }
 
 /**
  * The stored backups of one guest or of all, newest first.
- * @param {Status} status @param {string} [guest]
+ * @param {Status} status @param {PlacedGuest} [guest]
  */
 export function backupTable(status, guest) {
-    if (!store.admin)
+    if (!mayRead())
         return needsAdmin();
-    return loaded(storedBackups(), backups => table(
+    const reachable = allGuests(status).filter(one => hostStatus(status, one));
+    return loaded(storedBackups(guest?.node), backups => table(
         [_("Guest"), _("Taken"), _("Size"), "ID", ""],
-        backups.filter(backup => backup.guest && (!guest || backup.guest === guest)).sort((a, b) => b.time - a.time)
-            .map(backup => backupRow(status, backup)),
+        backups.filter(backup => backup.guest && (!guest || backup.guest === guest.name))
+            .sort((a, b) => b.time - a.time)
+            .map(backup => backupRow(backup, reachable.find(({ name }) => name === backup.guest))),
         _("There are no backups yet.")));
 }
 

@@ -3,7 +3,7 @@
 
 import { h } from "../lib/dom.js";
 import { _, dateTime } from "../lib/format.js";
-import { redraw, store } from "../lib/store.js";
+import { mayRead, redraw, store } from "../lib/store.js";
 import { button, card, icon, loaded, needsAdmin, table } from "../lib/widgets.js";
 
 let onlyFailures = false;
@@ -18,7 +18,7 @@ const eventRow = event => [
 ];
 
 /** @param {(newestFirst: RunEvent[]) => RunEvent[]} choose */
-export const eventTable = choose => store.admin
+export const eventTable = choose => mayRead()
     ? loaded(store.events, events => table([_("Time"), _("Result"), _("Step"), _("Message")],
                                            choose([...events].reverse()).map(eventRow), _("No events.")))
     : needsAdmin();

@@ -4,9 +4,9 @@
 import { latestLoad, sparkline } from "../lib/chart.js";
 import { h } from "../lib/dom.js";
 import { _, memorySize } from "../lib/format.js";
-import { allGuests, guestVerdict, powerState } from "../lib/health.js";
+import { allGuests, guestVerdict, hostStatus, powerState } from "../lib/health.js";
 import { current, store } from "../lib/store.js";
-import { adminButton, age, bar, externalLink, state, subtle, table, tag } from "../lib/widgets.js";
+import { adminButton, age, bar, externalLink, guestButton, state, subtle, table, tag } from "../lib/widgets.js";
 import { copyAge, replicationOf } from "./replication.js";
 
 export const guestActions = () => import("../actions/guest.js");
@@ -56,20 +56,25 @@ const guestRow = (status, guest) => [
     [applicationLink(guest), subtle(guest.address)],
     guest.node ? "–" : sparkline(guest.name),
     guest.node ? "–" : memory(guest.name),
-    h("div.rf-actions", {}, !guest.node &&
-        adminButton(_("Snapshot"), async () => (await guestActions()).snapshot(guest), { small: true })),
+    h("div.rf-actions", {}, hostStatus(status, guest) &&
+        guestButton(guest.name, _("Snapshot"), async () => (await guestActions()).snapshot(guest), { small: true })),
 ];
 
-/** @param {Status} status @param {{name: string, state: string}} kept @returns {Child[]} */
-const keptRow = (status, { name, state }) => [
-    [name, subtle(_("Not in the profile"))], powerState(state), ...Array(status.cluster ? 4 : 3).fill(""),
-    h("div.rf-actions", {},
-      adminButton(_("Delete"), async () => (await powerActions()).deleteDisks(name), { small: true, kind: "link" })),
+/** @param {Status} status @param {{name: string, state: string, node?: string}} kept @returns {Child[]} */
+const keptRow = (status, { name, state, node }) => [
+    [name, subtle(_("Not in the profile"))], powerState(state), ...status.cluster ? [node ?? status.node.id] : [],
+    "", "", "", h("div.rf-actions", {}, adminButton(
+        _("Delete"), async () => (await powerActions()).deleteDisks(name, node), { small: true, kind: "link" })),
 ];
+
+/** @param {Status} status */
+const keptGuests = status => [...status.guests.kept, ...(current(store.cluster)?.nodes ?? [])
+    .filter(({ id }) => id !== status.node.id)
+    .flatMap(member => member.status?.guests.kept.map(kept => ({ ...kept, node: member.id })) ?? [])];
 
 /** @param {Status} status */
 export const guestTable = status => table(
     [_("Name"), _("Health"), ...status.cluster ? [_("Node")] : [], _("Application"), _("CPU"), _("Memory"), ""],
     [...allGuests(status).map(guest => guestRow(status, guest)),
-     ...status.guests.kept.map(kept => keptRow(status, kept))],
+     ...keptGuests(status).map(kept => keptRow(status, kept))],
     _("The profile has no guests."));

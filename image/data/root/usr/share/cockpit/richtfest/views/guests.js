@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// All guests, or one with its probes, load and snapshots.
+// All guests, or one with its console, probes, load, snapshots and backups.
 
 import { loadCharts, spanButtons } from "../lib/chart.js";
 import { h } from "../lib/dom.js";
 import { _, dateTime, memorySize, size } from "../lib/format.js";
-import { allGuests, powerState, verdict } from "../lib/health.js";
-import { snapshotsOf } from "../lib/lookup.js";
-import { current, store } from "../lib/store.js";
-import { adminButton, age, alert, button, card, externalLink, facts, loaded, needsAdmin, state, subtle, table }
-    from "../lib/widgets.js";
+import { allGuests, hostStatus, powerState, verdict } from "../lib/health.js";
+import { sizeOf, snapshotsOf } from "../lib/lookup.js";
+import { current, mayRead, store } from "../lib/store.js";
+import { adminButton, age, alert, card, externalLink, facts, guestButton, loaded, needsAdmin, row, state, subtle,
+    table } from "../lib/widgets.js";
 import { backupActions, backupTable } from "./backups.js";
 import { applicationLink, guestActions, guestForms, guestHealth, guestRole, guestTable, powerActions }
     from "./guest-table.js";
@@ -37,7 +37,8 @@ const snapshotRow = (status, guest, item) => [
     [item.name, subtle(item.description)],
     dateTime(item.taken),
     h("div.rf-actions", {},
-      adminButton(_("Roll back"), async () => (await guestActions()).rollback(status, guest, item), { small: true }),
+      guestButton(guest.name, _("Roll back"), async () => (await guestActions()).rollback(status, guest, item),
+                  { small: true }),
       adminButton(_("Delete"), async () => (await guestActions()).deleteSnapshot(guest, item),
                   { small: true, kind: "link" })),
 ];
@@ -49,7 +50,7 @@ const snapshotTable = (status, guest, snapshots) => table(
 
 /** @param {Status} status @param {PlacedGuest} guest */
 function details(status, guest) {
-    const sizes = store.sizes.data?.find(({ name }) => name === guest.name);
+    const sizes = hostStatus(status, guest) && sizeOf(guest);
     const host = current(store.cluster)?.nodes.find(({ id }) => id === guest.node);
     return facts([
         [_("Health"), guestHealth(guest)],
@@ -60,8 +61,6 @@ function details(status, guest) {
         [_("Recipe"), guest.recipe],
         [_("Role"), guestRole(status, guest)],
         [_("Domain controller"), guest.directory],
-        [_("Trial"), guest.trial && [_("An isolated copy is running. To discard it:"),
-                                     subtle(`sudo richtfest guest delete ${guest.name}.trial --with-its-disk`)]],
         [_("Node"), host ? externalLink(host.cockpit, host.id) : guest.node ?? status.node.id],
         [_("Failover"), guest.ha && (guest.ha.protected ? state(verdict("success", _("Protected"))) : guest.ha.detail)],
         [_("Address"), guest.address && [guest.address, subtle(guest.fqdn)]],
@@ -69,46 +68,87 @@ function details(status, guest) {
     ]);
 }
 
-/**
- * @param {string} label @param {Exclude<keyof Awaited<ReturnType<typeof powerActions>>, "deleteDisks">} action
- * @param {Guest} guest @param {string} [kind]
- */
-const powerButton = (label, action, guest, kind) =>
+/** @typedef {Exclude<keyof Awaited<ReturnType<typeof powerActions>>, "deleteDisks">} PowerAction */
+
+/** @param {string} label @param {PowerAction} action @param {PlacedGuest} guest @param {string} [kind] */
+const editButton = (label, action, guest, kind) =>
     adminButton(label, async () => (await powerActions())[action](guest), { small: true, kind });
 
-/** @param {Guest} guest */
-const powerButtons = guest => ["running", "paused"].includes(guest.state)
+/** @param {string} label @param {PowerAction} action @param {PlacedGuest} guest */
+const powerButton = (label, action, guest) =>
+    guestButton(guest.name, label, async () => (await powerActions())[action](guest), { small: true });
+
+/** @param {PlacedGuest} guest */
+const isOn = guest => ["running", "paused"].includes(guest.state);
+
+/** @param {PlacedGuest} guest */
+const powerButtons = guest => isOn(guest)
     ? [guest.state === "paused" ? powerButton(_("Resume"), "start", guest) : powerButton(_("Reboot"), "reboot", guest),
        powerButton(_("Shut down"), "shutDown", guest)]
-    : [powerButton(_("Start"), "start", guest), !guest.stopped && powerButton(_("Keep off"), "keepOff", guest)];
+    : [powerButton(_("Start"), "start", guest), !guest.stopped && editButton(_("Keep off"), "keepOff", guest)];
 
-/** @param {Status} status @param {PlacedGuest} guest */
-const toolbar = (status, guest) => h("div.rf-row", { id: "guest-actions" },
-    adminButton(_("Edit"), async () => (await guestForms()).editGuest(status, guest.name),
-                { small: true, kind: "primary" }),
-    !guest.node && [powerButtons(guest), button(_("Serial console"), () => cockpit.jump(
-        `/machines#/vm/console?name=${encodeURIComponent(guest.name)}&connection=system`), { small: true })],
-    status.cluster && adminButton(_("Move"), async () => (await guestActions()).move(status, guest), { small: true }),
-    !guest.node && ["custom", "image"].includes(guest.recipe) && powerButton(_("Clone"), "clone", guest),
-    powerButton(_("Remove"), "remove", guest, "link"));
+/** @type {typeof import("../actions/console.js") | undefined} */
+let consoles;
+
+/** @param {PlacedGuest} guest @param {string} name of the guest, or of its trial */
+function consoleButtons(guest, name = guest.name) {
+    const opener = (/** @type {string} */ label, /** @type {"screen" | "console"} */ kind) =>
+        guestButton(name, label, async () => (consoles = await import("../actions/console.js")).open(guest, kind, name),
+                    { small: true });
+    return [(guest.recipe === "custom" || sizeOf(guest)?.screen) && opener(_("Screen"), "screen"),
+            opener(_("Serial console"), "console")];
+}
+
+/** @param {PlacedGuest} guest */
+function mediaButtons(guest) {
+    const media = (/** @type {string} */ label, /** @type {"insert" | "eject"} */ action) =>
+        adminButton(label, async () => (await import("../actions/media.js"))[action](guest), { small: true });
+    return guest.state === "not defined" ? media(_("Install"), "insert")
+        : [media(_("Insert ISO"), "insert"), media(_("Eject ISO"), "eject")];
+}
+
+/**
+ * The page's own node stands in for one that does not answer.
+ * @param {Status} status @param {PlacedGuest} guest
+ */
+function toolbar(status, guest) {
+    const host = hostStatus(status, guest), via = host && guest.state !== "lost" ? guest : { ...guest, node: undefined };
+    return h("div.rf-row", { id: "guest-actions" },
+        adminButton(_("Edit"), async () => (await guestForms()).editGuest(host ?? status, via),
+                    { small: true, kind: "primary" }),
+        host && [isOn(guest) && consoleButtons(guest), powerButtons(guest),
+                 guest.recipe === "custom" && mediaButtons(guest),
+                 status.cluster && adminButton(_("Move"), async () => (await guestActions()).move(status, guest),
+                                               { small: true }),
+                 ["custom", "image"].includes(guest.recipe) && editButton(_("Clone"), "clone", guest)],
+        adminButton(_("Recover"), async () => (await import("../actions/recover.js")).recoverGuest(via.name, via.node),
+                    { small: true }),
+        editButton(_("Remove"), "remove", via, "link"));
+}
+
+/** @param {PlacedGuest} guest */
+const trialNotice = guest => guest.trial && alert(
+    "info", _("A trial of $0 is running in an isolated network", guest.name),
+    h("div.rf-row", { id: "trial" }, consoleButtons(guest, `${guest.name}.trial`),
+      adminButton(_("Discard"), async () => (await backupActions()).discardTrial(guest), { small: true })));
 
 /** @param {PlacedGuest} guest */
 const driftNotice = guest => guest.drift && alert(
     "warning", _("$0 was changed outside the profile", guest.name),
     Object.entries(guest.drift).map(([key, { actual, profile }]) =>
         h("div", {}, h("code", {}, key), `: ${actual} (${_("Profile")}: ${profile})`)),
-    h("div.rf-row", {}, powerButton(_("Keep"), "keepDrift", guest),
-      !guest.node && powerButton(_("Undo"), "undoDrift", guest)));
+    row(editButton(_("Keep"), "keepDrift", guest), editButton(_("Undo"), "undoDrift", guest)));
 
-/** @param {Status} status @param {Guest} guest */
-const localCards = (status, guest) => [
-    card("load", _("Load"), loadCharts(guest.name), spanButtons()),
+/** @param {Status} status @param {Status} host @param {PlacedGuest} guest */
+const hostCards = (status, host, guest) => [
+    card("load", _("Load"), !guest.node || mayRead() ? loadCharts(guest.name, guest.node) : needsAdmin(), spanButtons()),
     card("snapshots", _("Snapshots"),
-         store.admin ? loaded(snapshotsOf(guest.name), list => snapshotTable(status, guest, list)) : needsAdmin(),
-         adminButton(_("Take snapshot"), async () => (await guestActions()).snapshot(guest), { small: true })),
-    status.backup && card("backups", _("Backups"), backupTable(status, guest.name),
-                          adminButton(_("Back up now"), async () => (await backupActions()).backUp(guest.name),
-                                      { small: true })),
+         mayRead() ? loaded(snapshotsOf(guest), list => snapshotTable(status, guest, list)) : needsAdmin(),
+         guestButton(guest.name, _("Take snapshot"), async () => (await guestActions()).snapshot(guest),
+                     { small: true })),
+    host.backup && card("backups", _("Backups"), backupTable(status, guest),
+                        guestButton(guest.name, _("Back up now"), async () => (await backupActions()).backUp(guest),
+                                    { small: true })),
 ];
 
 /** @param {Status} status @param {string} name */
@@ -120,14 +160,16 @@ export function view(status, name) {
     const guest = allGuests(status).find(guest => guest.name === name);
     if (!guest)
         return alert("warning", _("The profile has no guest $0", name));
-    return [
-        driftNotice(guest),
+    const host = hostStatus(status, guest);
+    return [ // the console's place among these must not change
+        h("div.rf-stack", {}, driftNotice(guest), trialNotice(guest),
+          !host && store.cluster.data && alert("warning", _("The node $0 does not answer", guest.node ?? ""))),
         toolbar(status, guest),
+        h("div.rf-stack", {}, consoles?.consoleCard(guest)),
         h("div.rf-columns", {},
           card("details", guest.name, details(status, guest)),
           card("probes", _("Probes"), probeTable(guest))),
         replicationCard(status, guest.name),
-        guest.node ? subtle(_("Load, snapshots and backups are on the page of node $0.", guest.node))
-            : localCards(status, guest),
+        host && hostCards(status, host, guest),
     ];
 }

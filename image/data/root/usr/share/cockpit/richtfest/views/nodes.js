@@ -6,7 +6,7 @@ import { h } from "../lib/dom.js";
 import { _, duration } from "../lib/format.js";
 import { memberVerdict, verdict } from "../lib/health.js";
 import { current, store } from "../lib/store.js";
-import { card, empty, externalLink, facts, loaded, state, subtle, table, tag } from "../lib/widgets.js";
+import { adminButton, card, empty, externalLink, facts, loaded, state, subtle, table, tag } from "../lib/widgets.js";
 
 /** @param {Cluster} cluster @param {Member} node @returns {Child[]} */
 const memberRow = (cluster, node) => [
@@ -16,6 +16,9 @@ const memberRow = (cluster, node) => [
     cluster.guests.filter(guest => guest.node === node.id).map(guest => guest.name).join(", ") || "–",
     node.status?.node.version ?? "–",
     node.status ? duration(node.status.node.uptime) : "–",
+    h("div.rf-actions", {}, node.state === "unreachable" && adminButton(
+        _("Recover its guests"), async () => (await import("../actions/recover.js")).recoverNode(node.id),
+        { small: true })),
 ];
 
 /** @param {Cluster} cluster */
@@ -31,7 +34,7 @@ function clusterCard(status) {
         return card("cluster", _("Cluster"), empty(_("This node is not part of a cluster.")));
     const data = current(store.cluster);
     return card("cluster", `${_("Cluster")} ${status.cluster.id}`, loaded({ ...store.cluster, data }, cluster =>
-        table([_("Node"), _("Health"), _("Guests"), _("Version"), _("Uptime")],
+        table([_("Node"), _("Health"), _("Guests"), _("Version"), _("Uptime"), ""],
               cluster.nodes.map(node => memberRow(cluster, node)), _("None"))), data && quorum(data));
 }
 
@@ -49,6 +52,8 @@ const nodeFacts = ({ node, network }) => facts([
 export const view = status => [
     clusterCard(status),
     h("div.rf-columns", {},
-      card("node", _("This node"), nodeFacts(status)),
+      card("node", _("This node"), nodeFacts(status),
+           adminButton(_("Add bridge"), async () => (await import("../actions/node-forms.js")).addBridge(),
+                       { small: true })),
       card("load", _("Node load"), loadCharts(null), spanButtons())),
 ];
