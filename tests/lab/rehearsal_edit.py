@@ -1,7 +1,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rehearsal's admin changes the CRM by command, and back."""
+"""The rehearsal's admin changes the CRM by command, and lets an operator reboot it."""
+
+import json
 
 from rehearsal_office import assert_healthy
+
+
+def reboot_as_an_operator(node):
+    otto = ("runuser", "-u", "otto", "--", "sudo", "-n", "richtfest", "as")
+    grant = "access.staff+={name: otto, role: operator, guests: [%s]}"
+    code, output = node.finish("profile", "set", grant % "dc1", "--yes", "--accept-risks")
+    assert code == 1 and "only admins may operate" in output
+    node.succeed("profile", "set", grant % "crm", "--yes", "--accept-risks")
+    assert node.run(*otto, "guest", "reboot", "dc1", check=False).returncode == 2
+    node.run(*otto, "guest", "reboot", "crm")
+    assert "crm" in json.loads(node.run(*otto, "load", "--json", "--hours", "744").stdout)[-1]["guests"]
+    assert ("otto", "richtfest guest reboot crm") in [(one["admin"], one["message"]) for one in node.json("audit")]
+    node.succeed("profile", "set", "access.staff=", "--yes")
 
 
 def change_the_crm(node, office, party):
@@ -18,7 +33,7 @@ def change_the_crm(node, office, party):
     assert party in office.parties("bernd") and f"{5 << 20} KiB" in node.virsh("dominfo", "crm")
 
     node.succeed("guest", "set", "crm", f"memory={crm.get('memory', '')}", "--yes")
-    node.succeed("guest", "reboot", "crm")
+    reboot_as_an_operator(node)
     node.succeed("apply", "--node")
     assert node.json("profile", "show")["text"] == before["text"]
     assert_healthy(node)
