@@ -59,6 +59,7 @@ static int run(struct rf_call *call, rf_error **err)
     rf_autotransfer struct rf_transfer transfer = {0};
     size_t capacity = 0;
     (void)call;
+    setbuf(stdin, NULL); /* the uploads are read from the descriptor */
     rf_autojson json_t *request = getline(&line, &capacity, stdin) > 0 ? json_loads(line, 0, NULL) : NULL;
     const json_t *commands = json_object_get(request, "commands"), *uploads = json_object_get(request, "uploads");
     if (!json_is_array(commands))

@@ -9,8 +9,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/param.h>
+
+enum { STALL_SECONDS = 60 }; /* Cockpit keeps the channel of a lost connection open while the session lasts */
 
 static int check(const rf_node_model *model, const json_t *files, rf_error **err)
 {
@@ -42,6 +45,16 @@ static void report(const char *name, json_int_t done, json_int_t total)
     fflush(stdout);
 }
 
+static bool read_piece(char *buffer, size_t length)
+{
+    struct pollfd input = {STDIN_FILENO, POLLIN, 0};
+    for (ssize_t got; length; buffer += got, length -= (size_t)got)
+        if (TEMP_FAILURE_RETRY(poll(&input, 1, STALL_SECONDS * 1000)) <= 0 ||
+            (got = read(STDIN_FILENO, buffer, length)) <= 0)
+            return false;
+    return true;
+}
+
 /* The space is allocated first, so that other writers see it as taken. */
 static int receive(const char *directory, const char *name, json_int_t size, rf_error **err)
 {
@@ -52,7 +65,7 @@ static int receive(const char *directory, const char *name, json_int_t size, rf_
     report(name, 0, size);
     for (json_int_t done = 0; done < size;) {
         const size_t length = (size_t)MIN(size - done, (json_int_t)RF_MIB);
-        if (fread(buffer, 1, length, stdin) != length)
+        if (!read_piece(buffer, length))
             return rf_fail(err, RF_FAILED, "the upload of %s was interrupted; nothing was changed", name);
         if (fwrite(buffer, 1, length, file) != length || fflush(file) != 0)
             return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);

@@ -514,10 +514,8 @@ cockpit.locale({
         "A trial of $0 is running in an isolated network": "Eine Testkopie von $0 läuft in einem isolierten Netz",
         "A viewer only looks. An operator also controls guests.":
             "Ein Beobachter sieht nur zu. Ein Operator steuert auch Gäste.",
-        "Add a bridge": "Bridge hinzufügen",
         "Add a staff account": "Mitarbeiterkonto hinzufügen",
         "Add account": "Konto hinzufügen",
-        "Add bridge": "Bridge hinzufügen",
         "An ISO, OVA, vzdump backup or disk image. Choose an OVF together with its disks.":
             "ISO, OVA, vzdump-Sicherung oder Platten-Image. Wählen Sie eine OVF-Datei zusammen mit ihren Platten.",
         "An operator's guests": "Gäste eines Operators",
@@ -545,7 +543,6 @@ cockpit.locale({
         "Keep this page open until the upload has finished.":
             "Lassen Sie diese Seite geöffnet, bis das Hochladen beendet ist.",
         "Kept disks": "Aufbewahrte Platten",
-        "MAC address of an unused NIC": "MAC-Adresse einer freien Netzwerkkarte",
         "Modified": "Geändert",
         "Month": "Monat",
         "Names, separated by commas": "Namen, durch Kommas getrennt",

@@ -82,14 +82,15 @@ export const schemaField = (profile, prefix, values) => (key, label, more) => {
 /** @param {Field} field @param {Typed} typed @param {boolean} wrong */
 function control(field, typed, wrong) {
     const { key, type, placeholder, required } = field, text = typed[key] ?? initialText(field);
-    const boolean = BOOLEANS.includes(type), choices = boolean ? ["true", "false"] : field.choices;
+    const boolean = BOOLEANS.includes(type);
+    const choices = boolean ? ["true", "false"] : field.choices?.length && field.choices;
     const named = (/** @type {string} */ choice) => boolean ? choice === "true" ? _("Yes") : _("No") : choice;
     const oninput = (/** @type {{target: HTMLInputElement}} */ event) => {
         typed[key] = event.target.value;
         redraw();
     };
     const attributes = { name: key, "aria-invalid": wrong && "true", "aria-required": required && "true",
-                         [choices ? "onchange" : "oninput"]: oninput };
+                         autofocus: wrong, [choices ? "onchange" : "oninput"]: oninput };
     if (choices)
         return h("select", attributes, [...new Set([...required && text ? [] : [""], ...choices, text])].map(choice =>
             h("option", { value: choice, selected: choice === text },
@@ -147,7 +148,7 @@ export async function openForm(title, layout, edit, node) {
     /** @type {Typed} */
     const typed = {}, unfolded = new Set();
     /** @type {ProfileError[]} */
-    let errors = [];
+    let errors = [], loading = false;
 
     const show = () => openDialog(close => {
         const { data } = source, sections = data ? layout(data, typed) : [];
@@ -159,12 +160,13 @@ export async function openForm(title, layout, edit, node) {
                            { then: wanted.then, checked: found => { errors = found; }, back: open });
         };
         return { title, wide: true, body: loaded(source, () => formView(sections, typed, errors, unfolded)),
-                 buttons: adminButton(_("Show plan"), next, { kind: "primary", disabled: !wanted }) };
+                 buttons: adminButton(_("Show plan"), next, { kind: "primary", disabled: !wanted || loading }) };
     });
     await open();
 
     /** After a plan, the profile is read again, because it may have changed meanwhile. */
     async function open() {
+        loading = true;
         show();
         try {
             const [profile, recipes] = await Promise.all([query(on(node, ["profile", "show", "--json"])),
@@ -173,6 +175,7 @@ export async function openForm(title, layout, edit, node) {
         } catch (error) {
             source.error = errorText(error);
         }
+        loading = false;
         redraw();
         await null; // the fields exist after the redraw
         const first = document.querySelector("dialog [aria-invalid]") ?? document.querySelector("dialog input");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// The forms for the backup schedule, bridges, admins, staff and VPN devices.
+// The forms for the backup schedule, admins, staff and VPN devices.
 
 import { _ } from "../lib/format.js";
 import { reviewEdit } from "./apply.js";
@@ -37,9 +37,6 @@ export const addPeer = () => addEntry(_("Add a VPN device"), "access.vpn.peers",
 export const addAdmin = () => addEntry(_("Add an admin"), "node.admins", field => [
     field("name", _("Name"), { required: true, help: "" }),
     field("ssh_keys", _("SSH public keys"), { required: true, type: "lines", help: _("One key per line") })]);
-
-export const addBridge = () => addEntry(_("Add a bridge"), "network.bridges", field => [
-    field("name", _("Name"), { required: true }), field("mac", _("MAC address of an unused NIC"), { required: true })]);
 
 /** @param {ReturnType<typeof schemaField>} field */
 const rightsFields = field => [

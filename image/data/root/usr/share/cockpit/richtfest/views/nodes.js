@@ -52,8 +52,6 @@ const nodeFacts = ({ node, network }) => facts([
 export const view = status => [
     clusterCard(status),
     h("div.rf-columns", {},
-      card("node", _("This node"), nodeFacts(status),
-           adminButton(_("Add bridge"), async () => (await import("../actions/node-forms.js")).addBridge(),
-                       { small: true })),
+      card("node", _("This node"), nodeFacts(status)),
       card("load", _("Node load"), loadCharts(null), spanButtons())),
 ];
