@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Chromium against an installed node: login, snapshot and rollback, a profile change, and a pulled disk."""
+"""Chromium against an installed node: login, snapshot and rollback, a profile change, an upload with its screen, an
+operator, and a pulled disk."""
+
+import pathlib
 
 import pytest
 
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.guests import counter
 from richtfest_lab.nodes import drill, kept
 from richtfest_lab.page.browser import chromium
 from richtfest_lab.page.machine import running_node
@@ -54,6 +58,28 @@ def check_profile_change(node, page):
     assert "200" in node.sudo(f"virsh dumpxml --inactive --xpath //cputune {drill.GUEST}").stdout
 
 
+def check_installation_by_an_operator(node, page, url, folder):
+    """Unlike in a container, AppArmor confines QEMU, and the file systems are the node's own."""
+    page.click("Guests")
+    page.open("New guest")
+    page.fill({"name": "own", "recipe": "custom", "memory": "128 MiB", "disk": "1 GiB", "cores": "1",
+               "settings.health": "running", "settings.drivers": "virtio", "settings.firmware": "bios"})
+    page.choose("upload", counter.installer_iso(folder, 8 << 20))
+    page.click("Show plan")
+    page.click("Apply")
+    page.finish()
+    node.sudo("richtfest profile set 'access.staff+={name: otto, role: operator, guests: [own]}' --yes --accept-risks")
+    page.switch_user(url, "otto", node.sudo("richtfest staff password otto").stdout.split()[-1])
+    page.click("own")
+    page.click("Screen")
+    page.wait(lambda: page.script("return document.activeElement.width == 720"), "the screen")
+    page.wait(lambda: ">" in node.sudo("cat /var/log/libvirt/qemu/own-console.log").stdout, "the installer")
+    page.press("KeyY", "y")
+    page.wait(lambda: "0001 0001" in node.sudo("cat /var/log/libvirt/qemu/own-console.log").stdout, "the system")
+    assert node.sudo("runuser -u otto -- sh -c 'test -w /var/tmp || echo closed'").stdout.strip() == "closed"
+    page.switch_user(url, node.user, node.password)
+
+
 def check_disk_replacement(node, page, lab):
     page.click("Overview")
     node.machine.pull("d1")
@@ -80,5 +106,6 @@ def test_the_page_on_an_installed_node(lab, page, installed):
     page.driver.save_screenshot(picture_path(lab.folder, "node-healthy.png"))
     check_snapshot_and_rollback(node, page)
     check_profile_change(node, page)
+    check_installation_by_an_operator(node, page, url, pathlib.Path(lab.folder))
     check_disk_replacement(node, page, lab)
     assert [error for error in page.errors() if "/richtfest/" in error] == []

@@ -47,9 +47,9 @@ def sees_screen(page):
     page.wait(lambda: page.script("return document.activeElement.width == 720"), "the screen")
 
 
-def nothing_left(node):
+def steps_left(node):
     plan = node.run("sh", "-c", f"richtfest plan --json {STATE}/profile.yaml 2>/dev/null").stdout
-    return all(step["done"] for step in json.loads(plan))
+    return [step["title"] for step in json.loads(plan) if not step["done"]]
 
 
 def test_a_guest_of_the_other_node_is_operated(opened, tmp_path):
@@ -65,7 +65,8 @@ def test_a_guest_of_the_other_node_is_operated(opened, tmp_path):
     page.click("Apply")
     page.finish()
     run(page, "Reboot", "Reboot")
-    assert "262144" in n1.virsh("dominfo", "box") and nothing_left(n1)
+    assert "262144" in n1.virsh("dominfo", "box")
+    assert steps_left(n1) == []
     page.element("#load .rf-line")
     page.picture("cluster-guest")
     page.open("Insert ISO")
@@ -102,7 +103,9 @@ def test_a_guest_moves_both_ways(opened):
         page.click("Move")
         page.finish()
         page.expect("#details", f"Node {target.name}")
-        assert target.virsh("domstate", "box") == "running" and nothing_left(target)
+        assert target.virsh("domstate", "box") == "running"
+        assert steps_left(target) == ["Wait until box is healthy (1 probe)"]  # the bench runs no timers
+        richtfest(target, "apply --node --unattended")
 
 
 def test_the_guests_of_a_dead_leader_are_recovered(opened):
