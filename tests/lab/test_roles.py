@@ -77,7 +77,8 @@ def test_an_operator_stays_with_the_named_guests(node):
                   "cluster run n1 cluster run n1 status", "cluster run n1 backup key", "nonsense"):
         assert refused(staff(node, "otto", *words.split())), words
     assert staff(node, "vera", "guest", "snapshot", "--list", "other").returncode == 0
-    for words in ("richtfest status", "RICHTFEST_RECORD=/run/x richtfest as status", "SUDO_USER=otto richtfest as load"):
+    for words in ("richtfest status", "RICHTFEST_RECORD=/run/x richtfest as status",
+                  "SUDO_USER=otto richtfest as load"):
         assert node.run(*as_user("vera", "sudo", "-n", *words.split()), check=False).returncode == 1
     assert "access.staff" in node.run("richtfest", "as", "status", check=False).stdout
     taken = len(node.virsh("snapshot-list", "--name", "box").split())

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An administrator's day on the page, under the real Cockpit and program, in a container. The tests build on each other.
+"""An administrator's day on the page, under the real Cockpit and program, in a container.
 
-test_web_page_cluster.py has the tasks of a cluster. RF_SCREENSHOTS=DIR saves pictures.
+The tests build on each other. test_web_page_cluster.py has the tasks of a cluster.
+RF_SCREENSHOTS=DIR saves pictures.
 """
 
 import glob
@@ -18,7 +19,15 @@ from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter
 from richtfest_lab.network.wireguard import use_wireguard_go
-from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, POOL, STATE, in_network, publish_command
+from richtfest_lab.nodes.container_node import (
+    ADDRESS,
+    CLIENTS,
+    NO_APT_SOURCES,
+    POOL,
+    STATE,
+    in_network,
+    publish_command,
+)
 from richtfest_lab.page.browser import chromium
 from richtfest_lab.page.container import PASSWORD, URL, USER, page_node
 from richtfest_lab.suite import LOGS
@@ -35,10 +44,10 @@ network:
 # The host's kernel may lack VLAN filtering.
 NIC = """
 cd /sys/devices/virtual/net; copy=$(mktemp -d)
-cp lan0/address lan0/ifindex lan0/type lan0/uevent lan0/flags $copy; mkdir $copy/device; echo 1 >$copy/carrier
+cp lan0/address lan0/ifindex lan0/type lan0/uevent lan0/flags $copy; mkdir $copy/device $copy/brport; echo 1 >$copy/carrier
 chmod 755 $copy; mount --bind $copy lan0
 cd /etc/systemd/network; umask 022; mkdir -p 15-richtfest-bridge-lan.netdev.d
-printf '[Bridge]\\nVLANFiltering=\\nDefaultPVID=\\n' >15-richtfest-bridge-lan.netdev.d/bench.conf
+printf '[Bridge]\\nVLANFiltering=\\n' >15-richtfest-bridge-lan.netdev.d/bench.conf
 printf '[Match]\\nName=lan0\\n[Network]\\nBridge=rfb-lan\\n' >05-bench.network
 """
 
@@ -387,7 +396,10 @@ def test_a_file_is_downloaded_from_a_backup_of_an_uploaded_vm(opened, folder):
     show(page, "files")
     run(node, page, "Back up now")
     page.open("Files")
-    page.seconds, patience = 900, page.seconds  # the helper VM is emulated
+    page.seconds, patience = 400, page.seconds  # the helper VM is emulated
+    page.expect("dialog", "the backup has no /")  # the first disk has only a boot sector
+    page.click("Disk 2")
+    page.seconds = 120
     page.click("docs/")
     page.expect("#files", name)
     page.picture("files")

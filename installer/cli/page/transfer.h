@@ -9,6 +9,7 @@ struct rf_transfer {
     int lock;        /* keeps systemd-tmpfiles away */
 };
 
+/* Creates the directory. Fails if the data volume is not mounted. */
 int rf_transfer_open(struct rf_transfer *transfer, rf_error **err);
 
 /* Deletes the directory with its files. */

@@ -177,9 +177,8 @@ static void what_cannot_be_checked_is_not_resolved(void **unused)
     (void)unused;
     rf_autojson json_t *state = json_object();
     monitor(state, troubled, 1);
-    assert_keys(
-        monitor(state, "{" ARRAYS ",'watch':{'error':'locked'}}", 2),
-        "guests cluster/n2 cluster/n3 quorum witness watch/crm watch/crm/certificate guest/cloud/space "
+    assert_keys(monitor(state, "{" ARRAYS ",'watch':{'error':'locked'}}", 2),
+                "guests cluster/n2 cluster/n3 quorum witness watch/crm watch/crm/certificate guest/cloud/space "
                 "guest/cloud/support ha/crm ha/crm/space backup/crm backup/crm/overdue backup/crm/missing ");
     assert_keys(monitor(state, "{" ARRAYS "}", 3), "");
 }

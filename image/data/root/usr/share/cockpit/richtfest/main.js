@@ -63,7 +63,8 @@ function header(status) {
                row(h("h1.pf-v6-c-title.pf-m-2xl", {}, hostname), h("span.rf-verdict", { id: "verdict" },
                                                                    state(nodeVerdict(status)))),
                subtle([id, `Richtfest ${version}`, _("Uptime: $0", duration(uptime)),
-                       ...account.staff ? [`${account.staff.name}: ${roleName(account.staff.role)}`] : []].join(" · "))),
+                       ...account.staff ? [`${account.staff.name}: ${roleName(account.staff.role)}`] : []]
+                   .join(" · "))),
              row(store.checking ? busy(_("Checking the guests…")) : adminButton(_("Check now"), () => checkNow()),
                  adminButton(_("Hand-over document"), handover)));
 }

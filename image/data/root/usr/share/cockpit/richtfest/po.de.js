@@ -589,5 +589,6 @@ cockpit.locale({
         "This node becomes the cluster's leader.": "Dieser Knoten wird Leader des Clusters.",
         "Upload": "Hochladen",
         "Viewer": "Beobachter",
+        "The guest continues without its newer data.": "Der Gast läuft ohne seine neueren Daten weiter.",
     }).map(([english, german]) => [english, [null, german]])),
 });

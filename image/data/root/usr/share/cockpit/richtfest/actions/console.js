@@ -10,10 +10,10 @@ import { alert, button, card, subtle } from "../lib/widgets.js";
 const SHIFT_LEFT = 0xffe1, SHIFT_RIGHT = 0xffe2; // X11 keysyms
 
 /**
- * @typedef {{close: () => void, focus: () => void, leave?: () => void, ctrlAltDel?: () => void}} Viewer
+ * @typedef {{focus: () => void, leave?: () => void, ctrlAltDel?: () => void}} Viewer
  * @typedef {(element: Element, channel: Channel) => Viewer} Attach
  * @typedef {{guest: string, name: string, node?: string, kind: "screen" | "console", generation: number,
- *            ended?: string, channel?: Channel, viewer?: Viewer}} Session
+ *            ended?: string, element?: Element, channel?: Channel, viewer?: Viewer}} Session
  */
 
 /** @type {Session | null} */
@@ -49,7 +49,6 @@ async function loadScreen() {
         const rfb = Object.assign(new RFB(element, asSocket(channel)), { scaleViewport: true, background: "#000" });
         rfb.addEventListener("connect", () => rfb.focus());
         return {
-            close: () => {}, // it ends with its channel
             focus: () => rfb.focus(),
             ctrlAltDel: () => rfb.sendCtrlAltDel(),
             leave() {
@@ -79,7 +78,7 @@ async function loadTerminal() {
         terminal.onData((/** @type {string} */ text) => channel.send(encoder.encode(text)));
         channel.addEventListener("message", (_event, data) => terminal.write(data));
         terminal.focus();
-        return { close: () => terminal.dispose(), focus: () => terminal.focus() };
+        return { focus: () => terminal.focus() }; // dispose() throws with the canvas add-on
     };
 }
 
@@ -89,7 +88,6 @@ function close() {
     const closing = session;
     session = null;
     closing?.channel?.close("terminated");
-    closing?.viewer?.close();
     host()?.replaceChildren();
     redraw();
 }
@@ -117,12 +115,13 @@ async function connect(opened) {
                                        ...launch(on(opened.node, words)) });
     opened.channel.addEventListener("close", (_event, { message, problem }) => {
         opened.ended = (message || problem || "").replace(/^richtfest: (error: )?/, "");
+        opened.generation = store.generation;
         if (document.fullscreenElement)
             document.exitFullscreen();
         redraw();
     });
     element.addEventListener("keydown", leaveOnShiftF6, true);
-    opened.viewer = attach(element, opened.channel);
+    Object.assign(opened, { element, viewer: attach(element, opened.channel) });
     element.scrollIntoView({ block: "nearest" });
     redraw();
 }
@@ -165,4 +164,4 @@ export function consoleCard(guest) {
         button(_("Close"), close, { kind: "link", small: true })]);
 }
 
-listeners.add(() => session?.viewer && !host()?.firstChild && close()); // another view is shown
+listeners.add(() => session?.element && session.element !== host() && close()); // another view is shown

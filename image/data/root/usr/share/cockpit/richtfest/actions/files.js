@@ -100,7 +100,8 @@ export function browse(guest, backup) {
     }
 
     const breadcrumbs = () => h("nav.rf-row.rf-path", { "aria-label": _("Path") },
-        Array.from({ length: reader.disks }, (_none, index) => link(_("Disk $0", index + 1), () => list("/", index + 1))),
+        Array.from({ length: reader.disks },
+                   (_none, index) => link(_("Disk $0", index + 1), () => list("/", index + 1))),
         subtle(`${_("Disk $0", place.disk)}:`), place.path.split("/").filter(Boolean).map((part, index, all) =>
             ["/", link(part, () => list(`/${all.slice(0, index + 1).join("/")}`, place.disk))]));
 

@@ -138,7 +138,8 @@ function newGuestLayout(status, files, { profile, recipes }, typed) {
             field("name", _("Name"), { required: true, help: "" }),
             field("recipe", _("Recipe"), { required: true, choices: [...new Set([...names(recipes), WINDOWS])],
                                            help: windows ? _("Your own Windows ISO or VM") : recipe?.title }),
-            ...nodes.length ? [field("node", _("Node"), { choices: nodes, placeholder: status.node.id, help: "" })] : [],
+            ...nodes.length ? [field("node", _("Node"), { choices: nodes, placeholder: status.node.id, help: "" })]
+                : [],
         ] },
         ...recipe ? [
             { fields: recipe.own_system ? sourceFields(files, windows) : [] },
@@ -155,7 +156,8 @@ function newGuestEdit(files, fields, typed) {
     const name = typed.name?.trim(), shown = (/** @type {string} */ key) => fields.some(field => field.key === key);
     const keys = fields.filter(({ key }) => !["name", "recipe", "node", "source", "bridge"].includes(key));
     const media = shown("source") ? mediaCommands(name, {
-        files: files.upload.value, path: typed.source?.trim() ?? "", drivers: shown("drivers") ? files.drivers.value : [],
+        files: files.upload.value, path: typed.source?.trim() ?? "",
+        drivers: shown("drivers") ? files.drivers.value : [],
     }) : [];
     return Boolean(name && typed.recipe) && {
         command: ["guest", "add", `--recipe=${typed.recipe}`, ...typed.bridge ? [`--bridge=${typed.bridge}`] : []],

@@ -35,6 +35,13 @@ function candidateList({ candidates = [], plans }, use, choose) {
             candidates.map(one => h("option", { value: one.id, selected: one.id === chosen }, candidateText(one))))));
 }
 
+/**
+ * Whether the plan passes over newer data that is usable.
+ * @param {Found} found
+ */
+const goesBack = ({ candidates = [], plans: [plan] }) => Boolean(plan) &&
+    candidates.some(({ state, time }) => state === "usable" && time > plan.choice.candidate.time);
+
 /** @param {Found} found @returns {Child} */
 const planView = ({ guest, plans: [plan], notes = [], silent = [], refusal }) => [
     refusal && alert("danger", _("$0 cannot be recovered this way", guest), refusal),
@@ -92,11 +99,13 @@ function review(title, { guest, from, node }) {
     load();
     const close = openDialog(() => {
         const shown = source.data, plans = shown?.guests.flatMap(found => found.plans.slice(0, 1)) ?? [];
-        const doubtful = plans.some(plan => plan.doubts.length);
+        const doubtful = plans.some(plan => plan.doubts.length) || shown?.guests.some(goesBack);
         const ready = (plans.length || shown?.takeover) && (!doubtful || agreed.value) && (!shown?.off || off.value);
         return { title, wide: true, body: loaded(source, ({ guests, off: silent, takeover }) => [
             changed && alert("warning", _("The plan has changed. Review it again.")),
-            guest && candidateList(guests[0], use, choose), guests.map(planView),
+            guest && candidateList(guests[0], use, choose),
+            h("div", {}, guests.some(goesBack) && alert("warning", _("The guest continues without its newer data."))),
+            guests.map(planView),
             takeover && h("p", {}, _("This node becomes the cluster's leader.")),
             h("p", {}, _("No disk is deleted.")),
             silent && [alert("warning", _("If $0 is only cut off, its guests run twice.", silent)),

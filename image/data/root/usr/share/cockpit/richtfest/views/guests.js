@@ -112,7 +112,8 @@ function mediaButtons(guest) {
  * @param {Status} status @param {PlacedGuest} guest
  */
 function toolbar(status, guest) {
-    const host = hostStatus(status, guest), via = host && guest.state !== "lost" ? guest : { ...guest, node: undefined };
+    const host = hostStatus(status, guest);
+    const via = host && guest.state !== "lost" ? guest : { ...guest, node: undefined };
     return h("div.rf-row", { id: "guest-actions" },
         adminButton(_("Edit"), async () => (await guestForms()).editGuest(host ?? status, via),
                     { small: true, kind: "primary" }),
@@ -141,7 +142,8 @@ const driftNotice = guest => guest.drift && alert(
 
 /** @param {Status} status @param {Status} host @param {PlacedGuest} guest */
 const hostCards = (status, host, guest) => [
-    card("load", _("Load"), !guest.node || mayRead() ? loadCharts(guest.name, guest.node) : needsAdmin(), spanButtons()),
+    card("load", _("Load"), !guest.node || mayRead() ? loadCharts(guest.name, guest.node) : needsAdmin(),
+         spanButtons()),
     card("snapshots", _("Snapshots"),
          mayRead() ? loaded(snapshotsOf(guest), list => snapshotTable(status, guest, list)) : needsAdmin(),
          guestButton(guest.name, _("Take snapshot"), async () => (await guestActions()).snapshot(guest),
