@@ -113,9 +113,11 @@ static json_t *guests_of(const json_t *status)
     json_t *guests = json_array();
     for (size_t i = 0; i < json_array_size(listed) && i < LIST_MAX; i++) {
         const json_t *guest = json_array_get(listed, i);
-        json_array_append_new(guests, json_pack("{s:o,s:o,s:o,s:b}", "name", name_at(guest, "name"), "state",
-                                                name_at(guest, "state"), "recipe", name_at(guest, "recipe"), "healthy",
-                                                rf_json_true(guest, "healthy")));
+        json_array_append_new(
+            guests,
+            json_pack("{s:o,s:o,s:o,s:o}", "name", name_at(guest, "name"), "state", name_at(guest, "state"), "recipe",
+                      name_at(guest, "recipe"), "healthy",
+                      rf_json_true(guest, "stopped") ? json_null() : json_boolean(rf_json_true(guest, "healthy"))));
     }
     return guests;
 }

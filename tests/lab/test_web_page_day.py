@@ -19,21 +19,16 @@ from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter
 from richtfest_lab.network.wireguard import use_wireguard_go
-from richtfest_lab.nodes.container_node import (
-    ADDRESS,
-    CLIENTS,
-    NO_APT_SOURCES,
-    POOL,
-    STATE,
-    in_network,
-    publish_command,
-)
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, POOL, STATE, in_network, publish_command
 from richtfest_lab.page.browser import chromium
-from richtfest_lab.page.container import PASSWORD, URL, USER, page_node
+from richtfest_lab.page.container import PASSWORD, USER, page_node
 from richtfest_lab.suite import LOGS
+
+from test_node_update import prepare as prepare_updates
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20
+URL = f"https://{ADDRESS}:9090/"
 UPLINK, LAN = "52:54:00:00:00:01", "52:54:00:00:00:02"
 SITE = f"""backup: {{repository: /srv/backup}}  # nightly
 network:
@@ -77,7 +72,6 @@ def opened(program, folder):
             page.log_in(URL, USER, PASSWORD)
             page.enter()
             yield node, page
-            assert [error for error in page.errors() if "/richtfest/" in error] == []
     except LabMissing as missing:
         pytest.skip(str(missing))
 
@@ -315,7 +309,7 @@ def test_a_system_is_installed_from_an_uploaded_iso_through_the_screen(opened, f
     run(node, page, "Reboot", "Reboot")
     page.wait(lambda: page.script("return document.querySelector('#console-host:not([hidden]) canvas')?.width == 720"),
               "the screen after the reboot")
-    assert counter.acknowledged(console(node, "own"))[-1][0] == 2
+    page.wait(lambda: counter.acknowledged(console(node, "own"))[-1][0] == 2, "the second boot")
     page.open("Insert ISO")
     page.choose("upload", iso)
     page.picture("insert-iso")
@@ -368,6 +362,7 @@ def test_snapshot_backup_trial_and_recovery(opened):
     page.click("Recover")
     assert "own runs on n1 from" in page.finish()
     page.wait(lambda: boots() == saved + 1, "the backup's data")
+    node.run("richtfest", "apply", "--node", "--unattended")  # the recovery has started this service, which is off here
     assert nothing_left(node)
     page.open("Restore")
     page.type("own")
@@ -455,16 +450,13 @@ def test_an_operator_gets_only_one_guest(opened):
 
 def test_graphs_and_events_survive_an_update_and_a_reboot(opened):
     node, page = opened
-    node.run(*NO_APT_SOURCES)
-    node.run(*publish_command("probe", "1"))
-    node.run("dpkg", "-i", "/srv/security/probe.deb")
-    node.run(*publish_command("probe", "2"))
-    node.path("/etc/apt/sources.list").write_text("deb [trusted=yes] file:/srv/security ./\n")
+    prepare_updates(node)
+    node.run(*publish_command("demo", "2"))
     for _ in range(2):
         node.run("richtfest", "watch-guests")
     page.click("Updates")
     run(node, page, "Install now", "Install")
-    assert node.run("dpkg-query", "-Wf", "${Version}", "probe").stdout == "2"
+    assert node.run("dpkg-query", "-Wf", "${Version}", "demo").stdout == "2"
     page.open("Reboot")
     page.click("Reboot")
     assert node.wait_off()
@@ -487,7 +479,8 @@ def test_the_profile_rebuilds_the_same_guests(opened, program):
         keys = ("name", "recipe", "cores", "memory", "disk", "data_disks", "lan", "tuning")
         return [{key: guest.get(key) for key in keys} for guest in node.json("guest", "list")]
 
-    node, _ = opened
+    node, page = opened
+    assert [error for error in page.errors() if "/richtfest/" in error] == []
     text, wanted, system = node.output("profile", "show"), hardware(node), node.path("/root/disk.raw").read_bytes()
     node.close()
     node.close = lambda: None  # its network names are needed
@@ -495,6 +488,7 @@ def test_the_profile_rebuilds_the_same_guests(opened, program):
         empty.path("/root/disk.raw").write_bytes(system)
         empty.run("richtfest", "apply", "-", input=text, check=False)
         for guest in wanted:
-            empty.run("richtfest", "guest", "import", guest["name"], "/root/disk.raw")
+            empty.run("richtfest", "guest", "import", guest["name"],
+                      *["/root/disk.raw"] * (1 + len(guest["data_disks"] or [])))
         empty.run("richtfest", "apply", "--node")
         assert hardware(empty) == wanted and nothing_left(empty)

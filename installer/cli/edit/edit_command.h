@@ -35,7 +35,7 @@ int rf_edit_words(struct rf_edits *edits, const char *prefix, char *const *words
     "It keeps the profile's comments, shows the diff and the plan, and asks before it applies them.\n"                 \
     "Exit status 1: the result would be invalid. Exit status 2: refused or cancelled, and nothing changed.\n"
 
-#define RF_EDIT_ONLY_LOOKS .query = true, .effects = RF_READS_NODE | RF_REVEALS_SECRETS | RF_USES_FILES
+#define RF_EDIT_ONLY_LOOKS .query = true, .effects = RF_READS_NODE | RF_USES_FILES /* as `profile show` */
 
 /* clang-format off */
 #define RF_EDIT_OPTIONS \

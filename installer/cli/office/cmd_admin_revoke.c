@@ -92,6 +92,7 @@ static json_t *manual_steps(const rf_node_model *model)
                                     "on the node that writes to the repository."},
         {!profile->backup.repository && rf_backup_password_revoked(model),
          "The password of earlier backups is unchanged, because the profile has no `backup` section."},
+        {profile->access.staff_count, "Give each staff account a new password with 'richtfest staff password'."},
         {profile->mail.user, "Change the mailbox's password, and run 'richtfest mail login'."},
         {profile->directories_count,
          "Change the node's password in each existing domain ('richtfest directory login')."},

@@ -32,7 +32,8 @@ def chromium(folder, address="127.0.0.1", seconds=120, names=None):
     from selenium.webdriver.chrome.service import Service
     options = webdriver.ChromeOptions()
     options.binary_location = host.need("chromium", "chromium")
-    options.add_experimental_option("prefs", {"download.default_directory": f"{folder}/downloads"})
+    options.add_experimental_option("prefs", {"download.default_directory": f"{folder}/downloads",
+                                              "profile.default_content_setting_values.automatic_downloads": 1})
     options.accept_insecure_certs = True
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
     for word in ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",

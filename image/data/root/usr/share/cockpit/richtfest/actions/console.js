@@ -145,7 +145,7 @@ export function open({ name: guest, node }, kind, name = guest) {
  * @param {PlacedGuest} guest
  */
 export function consoleCard(guest) {
-    if (session?.guest !== guest.name)
+    if (session?.guest !== guest.name || (session.name !== guest.name && !guest.trial))
         return null;
     const { name, kind, ended, viewer, generation } = session, reconnect = () => open(guest, kind, name);
     const act = (/** @type {string} */ label, /** @type {() => unknown} */ action) => button(label, () => {

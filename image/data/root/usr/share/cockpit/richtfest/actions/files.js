@@ -83,6 +83,7 @@ export function browse(guest, backup) {
     const reader = new Reader(guest, backup, list);
     const search = () => reader.ask(_("Searching…"), { name: pattern.value.trim() }, answer => {
         ({ matches: entries, count } = answer);
+        place = { path: "/", disk: 0 };
     });
     const link = (/** @type {string} */ label, /** @type {() => unknown} */ action) =>
         button(label, action, { kind: "link", small: true, disabled: !reader.ready });
@@ -99,11 +100,13 @@ export function browse(guest, backup) {
                 h("div.rf-actions", {}, type !== "other" && link(_("Download"), download))];
     }
 
-    const breadcrumbs = () => h("nav.rf-row.rf-path", { "aria-label": _("Path") },
-        Array.from({ length: reader.disks },
-                   (_none, index) => link(_("Disk $0", index + 1), () => list("/", index + 1))),
-        subtle(`${_("Disk $0", place.disk)}:`), place.path.split("/").filter(Boolean).map((part, index, all) =>
-            ["/", link(part, () => list(`/${all.slice(0, index + 1).join("/")}`, place.disk))]));
+    const diskButton = (/** @type {number} */ disk) => button(_("Disk $0", disk), () => list("/", disk), {
+        kind: disk === place.disk ? "secondary" : "link", small: true, disabled: !reader.ready });
+    const breadcrumbs = () => [
+        Array.from({ length: reader.disks }, (_none, index) => diskButton(index + 1)),
+        h("nav.rf-row.rf-path", { "aria-label": _("Path") }, place.path.split("/").filter(Boolean).map(
+            (part, index, all) => ["/", link(part, () => list(`/${all.slice(0, index + 1).join("/")}`, place.disk))])),
+    ];
 
     openDialog(() => ({
         title: _("Files of $0 on $1", guest.name, dateTime(backup.time)),

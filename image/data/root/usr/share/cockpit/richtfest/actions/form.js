@@ -96,7 +96,7 @@ function control(field, typed, wrong) {
             h("option", { value: choice, selected: choice === text },
               choice ? named(choice) : placeholder ? _("Default ($0)", named(placeholder)) : "–")));
     return [...LONG_TEXTS, ...STRUCTURES].includes(type)
-        ? h("textarea", { ...attributes, rows: Math.min(12, text.split("\n").length + 1), spellcheck: "false" }, text)
+        ? h("textarea", { ...attributes, rows: Math.min(12, text.split("\n").length + 3), spellcheck: "false" }, text)
         : h("input", { ...attributes, type: "text", value: text, placeholder, spellcheck: "false" });
 }
 
