@@ -2,6 +2,7 @@
 #include "installer/jobs/hooks.h"
 
 #include "postinstall/backup/maintain.h"
+#include "postinstall/cluster/staff_passwords.h"
 #include "postinstall/ha/steps.h"
 #include "postinstall/move/move.h"
 #include "postinstall/network/cluster_steps.h"
@@ -11,7 +12,6 @@
 #include "postinstall/sharing/follow.h"
 
 rf_sync_hook *const rf_sync_hooks[] = {
-    rf_cluster_network_follow, rf_move_recover,         rf_replication_follow,
-    rf_sharing_follow,         rf_backup_report_damage, rf_pool_resume_fenced,
-    rf_ha_sync_hook,           rf_enforce_share,        NULL,
+    rf_cluster_network_follow, rf_move_recover, rf_replication_follow, rf_sharing_follow, rf_backup_report_damage,
+    rf_pool_resume_fenced,     rf_ha_sync_hook, rf_enforce_share,      rf_staff_follow,   NULL,
 };

@@ -14,11 +14,11 @@
 #include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/share.h"
+#include "postinstall/cluster/staff_passwords.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/replicas.h"
-#include "postinstall/host/staff.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/replication/inquiry.h"
@@ -33,13 +33,6 @@ static int enforce_revocations(const struct rf_rpc_request *request, json_t **re
         return -1;
     *ret_result = rf_enforce_here(node.model, request->runner, true);
     return 0;
-}
-
-static int set_staff_password(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
-{
-    (void)ret_result;
-    return rf_staff_set_password(request->runner, "", rf_json_field(request->args, "name"),
-                                 rf_json_field(request->args, "hash"), err);
 }
 
 const struct rf_rpc_verb rf_member_verbs[] = {
@@ -85,7 +78,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = RF_USED_VERB, .handle = rf_verb_pool_used},
     {.name = RF_RUN_CHECK_VERB, .handle = rf_verb_run_check},
     {.name = RF_RUN_VERB, .stream = rf_verb_run},
-    {.name = RF_STAFF_PASSWORD_VERB, .handle = set_staff_password},
+    {.name = RF_STAFF_VERB, .handle = rf_verb_staff_passwords},
     /* end */
     {0},
 };

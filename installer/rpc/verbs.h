@@ -4,7 +4,5 @@
 
 #include "postinstall/cluster/rpc.h"
 
-#define RF_STAFF_PASSWORD_VERB "staff-password" /* {"name", "hash"} */
-
 extern const struct rf_rpc_verb rf_member_verbs[];
 extern const struct rf_rpc_verb rf_ticket_verbs[];

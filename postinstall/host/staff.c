@@ -11,6 +11,7 @@
 #include <pwd.h>
 #include <shadow.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define GROUP "richtfest-staff" /* sshd's DenyGroups and the web page know it too */
 #define SUDOERS "/etc/sudoers.d/" GROUP
@@ -123,12 +124,21 @@ static void end_sessions(rf_runner *runner, const char *root, const char *name)
     rf_run_argv(runner, RF_ARGV("loginctl", "disable-linger", name), NULL);
 }
 
+/* A deleted account keeps a record too, so that another member cannot bring its password back. */
+static int store_hash(const char *root, const char *name, const char *hash, rf_error **err)
+{
+    const struct rf_record record = rf_record(root, RF_REC_STAFF_PASSWORD, name);
+    rf_autojson json_t *before = rf_record_load(record);
+    const json_int_t version = MAX(rf_json_integer(before, "version", 0) + 1, time(NULL));
+    rf_autojson json_t *after = json_pack("{s:i,s:s,s:I}", "format", FORMAT, "hash", hash, "version", version);
+    return rf_record_save(record, after, err);
+}
+
 int rf_staff_delete(rf_runner *runner, const char *root, const char *name, rf_error **err)
 {
     if (!is_staff(uid_of(root, name)))
         return 0;
-    if (rf_record_remove(rf_record(root, RF_REC_STAFF_PASSWORD, name), err) < 0 ||
-        install_hash(runner, root, name, err) < 0)
+    if (store_hash(root, name, NO_PASSWORD, err) < 0 || install_hash(runner, root, name, err) < 0)
         return -1;
     end_sessions(runner, root, name);
     return rf_run_argv(runner, RF_ARGV("userdel", "--force", name), err);
@@ -138,24 +148,53 @@ int rf_staff_set_password(rf_runner *runner, const char *root, const char *name,
 {
     if (!is_staff(uid_of(root, name)))
         return rf_fail(err, RF_BAD_MACHINE, "there is no staff account '%s'; add it to `access.staff` and apply", name);
-    rf_autojson json_t *record = json_pack("{s:i,s:s}", "format", FORMAT, "hash", hash);
-    if (rf_record_save(rf_record(root, RF_REC_STAFF_PASSWORD, name), record, err) < 0 ||
-        install_hash(runner, root, name, err) < 0)
+    if (store_hash(root, name, hash, err) < 0 || install_hash(runner, root, name, err) < 0)
         return -1;
     end_sessions(runner, root, name);
+    return 0;
+}
+
+json_t *rf_staff_passwords(const char *root)
+{
+    rf_autojson json_t *names = rf_record_keys(root, RF_REC_STAFF_PASSWORD);
+    json_t *records = json_object();
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        json_object_set_new(records, name, rf_record_load(rf_record(root, RF_REC_STAFF_PASSWORD, name)));
+    }
+    return records;
+}
+
+int rf_staff_merge_passwords(rf_runner *runner, const char *root, const json_t *records, rf_error **err)
+{
+    rf_autojson json_t *own = rf_staff_passwords(root);
+    const char *name;
+    json_t *record;
+    json_object_foreach((json_t *)records, name, record)
+    {
+        const json_int_t known = rf_json_integer(json_object_get(own, name), "version", 0);
+        if (!is_staff(uid_of(root, name)) || rf_json_integer(record, "version", 0) <= known)
+            continue;
+        if (rf_record_save(rf_record(root, RF_REC_STAFF_PASSWORD, name), record, err) < 0 ||
+            install_hash(runner, root, name, err) < 0)
+            return -1;
+        end_sessions(runner, root, name);
+    }
     return 0;
 }
 
 /* The first name that has an account or a password, but has left the profile. The caller frees it. */
 static char *former(const rf_node_model *model)
 {
-    rf_autojson json_t *names = rf_record_keys(model->root, RF_REC_STAFF_PASSWORD),
-                       *present = rf_staff_present(model->root);
-    for (void *at = json_object_iter(present); at; at = json_object_iter_next(present, at))
-        json_array_append_new(names, json_string(json_object_iter_key(at)));
-    for (size_t i = 0; i < json_array_size(names); i++)
-        if (!rf_profile_staff(model->profile, json_string_value(json_array_get(names, i))))
-            return rf_strdup(json_string_value(json_array_get(names, i)));
+    rf_autojson json_t *names = rf_staff_passwords(model->root), *present = rf_staff_present(model->root);
+    const char *name;
+    json_t *record;
+    json_object_update(names, present);
+    json_object_foreach(names, name, record)
+    {
+        if (!rf_profile_staff(model->profile, name) && !rf_json_is(record, "hash", NO_PASSWORD))
+            return rf_strdup(name);
+    }
     return NULL;
 }
 
@@ -220,7 +259,7 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
     for (char *next; (next = former(model));) {
         rf_autofree char *name = next;
         if (rf_staff_delete(env->runner, model->root, name, err) < 0 ||
-            rf_record_remove(rf_record(model->root, RF_REC_STAFF_PASSWORD, name), err) < 0)
+            store_hash(model->root, name, NO_PASSWORD, err) < 0)
             return rf_wrap(err, "cannot delete the staff account %s", name);
     }
     if (json_object_size(wanted) && confine_group(env, model, err) < 0)
@@ -231,7 +270,8 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
             (!rf_json_is(present, name, digest) && set_rights(env->runner, model->root, name, digest, err) < 0) ||
             (!has_wanted_hash(model->root, name) && install_hash(env->runner, model->root, name, err) < 0))
             return rf_wrap(err, "cannot set up the staff account %s", name);
-        if (!rf_record_exists(rf_record(model->root, RF_REC_STAFF_PASSWORD, name)))
+        rf_autosecret char *hash = wanted_hash(model->root, name);
+        if (rf_same(hash, NO_PASSWORD))
             rf_step_note(env, "%s can log in after 'richtfest staff password %s'", name, name);
     }
     return 0;

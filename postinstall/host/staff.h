@@ -21,3 +21,9 @@ int rf_staff_delete(rf_runner *runner, const char *root, const char *name, rf_er
 
 /* Gives a staff account this password hash, also in later boot environments. Fails if there is no such account. */
 int rf_staff_set_password(rf_runner *runner, const char *root, const char *name, const char *hash, rf_error **err);
+
+/* The stored passwords, as {NAME: {"format", "hash", "version"}}. The caller owns them. */
+json_t *rf_staff_passwords(const char *root);
+
+/* Takes those of another member that are newer, for the accounts that exist here. */
+int rf_staff_merge_passwords(rf_runner *runner, const char *root, const json_t *records, rf_error **err);

@@ -82,7 +82,8 @@ def test_an_operator_stays_with_the_named_guests(node):
         assert node.run(*as_user("vera", "sudo", "-n", *words.split()), check=False).returncode == 1
     assert "access.staff" in node.run("richtfest", "as", "status", check=False).stdout
     taken = len(node.virsh("snapshot-list", "--name", "box").split())
-    node.virsh("; ".join(f"snapshot-create-as box s{number}" for number in range(11 - taken)))
+    node.virsh("; ".join(f"snapshot-create-as box s{number}" for number in range(20 - taken)))
+    assert "ask an admin" in staff(node, "otto", "guest", "rollback", "box").stdout
     assert "ask an admin" in staff(node, "otto", "guest", "snapshot", "box", "more").stdout
 
 
@@ -134,4 +135,4 @@ def test_rights_end_with_their_entry_and_a_password_outlasts_the_account_databas
     edit(node, "profile", "set", "access.staff=")
     wait_for(lambda: not logged_in(), "the end of the session", 10)
     assert "otto" not in node.path("/etc/passwd").read_text() + node.path(f"{STATE}/totp/users.oath").read_text()
-    assert not list(node.path(f"{STATE}/staff").iterdir())
+    assert {json.loads(path.read_text())["hash"] for path in node.path(f"{STATE}/staff").iterdir()} == {"!"}

@@ -17,7 +17,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { STAFF_SNAPSHOTS_MAX = 10 };
+enum { STAFF_SNAPSHOTS_MAX = 20 };
 enum { AGENT_SECONDS = 30 }; /* what a guest's agent may take to answer after a rollback */
 
 static const char *or_dash(const char *text)
@@ -106,17 +106,15 @@ static int check_snapshot(struct rf_call *call)
     return 0;
 }
 
-/* An operator cannot delete snapshots, and must not fill the pool with them. */
+/* An operator cannot delete snapshots, and must not fill the pool with them. A rollback takes one too. */
 static int check_staff_limit(const struct rf_call *call, const char *guest, rf_error **err)
 {
     if (!rf_profile_staff(call->node.profile, getenv("SUDO_USER")))
         return 0;
     rf_autojson json_t *all = rf_guest_snapshots(call->node.model, guest, err);
-    size_t manual = 0;
-    for (size_t i = 0; i < json_array_size(all); i++)
-        manual += !rf_starts_with(rf_json_field(json_array_get(all, i), "name"), RF_SNAPSHOT_PREFIX);
-    if (manual >= STAFF_SNAPSHOTS_MAX)
-        return rf_fail(err, RF_BAD_MACHINE, "%s has %zu snapshots; ask an admin to delete some", guest, manual);
+    if (json_array_size(all) >= STAFF_SNAPSHOTS_MAX)
+        return rf_fail(err, RF_BAD_MACHINE, "%s has %zu snapshots; ask an admin to delete some", guest,
+                       json_array_size(all));
     return all ? 0 : -1;
 }
 
@@ -165,7 +163,8 @@ static int bring_back(struct rf_call *call, rf_error **err)
     const char *guest = call->words[0];
     const struct rf_rollback_request request = {call->words[1], AGENT_SECONDS, options->discard_newer};
     rf_autofree char *back = NULL, *words = NULL;
-    if (rf_guest_rollback_undoable(call->node.model, guest, &request, &back, &words, err) < 0)
+    if (check_staff_limit(call, guest, err) < 0 ||
+        rf_guest_rollback_undoable(call->node.model, guest, &request, &back, &words, err) < 0)
         return -1;
     rf_autofree char *message = rf_format("%s was rolled back to snapshot %s\n%s", guest, back, words);
     if (message[strlen(message) - 1] == '\n')

@@ -3,26 +3,23 @@
 #include "base/core/ident.h"
 #include "installer/cli/frame.h"
 #include "installer/cli/prompt.h"
-#include "installer/rpc/verbs.h"
+#include "postinstall/cluster/staff_passwords.h"
 #include "postinstall/harden/totp.h"
 #include "postinstall/host/staff.h"
 
 enum { PASSWORD_LENGTH = 20 };
 
 /* Returns a warning for each member that has not taken it. */
-static json_t *send_to_members(rf_runner *runner, const char *name, const char *hash)
+static json_t *send_to_members(rf_runner *runner)
 {
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", NULL);
-    rf_autojson json_t *args = json_pack("{s:s,s:s}", "name", name, "hash", hash);
-    rf_autojson json_t *answers =
-        cluster ? rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = RF_STAFF_PASSWORD_VERB, .args = args})
-                : NULL;
+    rf_autojson json_t *answers = cluster ? rf_staff_exchange(cluster, runner, NULL) : NULL;
     json_t *warnings = json_array(), *answer;
     const char *id;
     json_object_foreach(answers, id, answer)
     {
         if (!rf_rpc_result(answers, id))
-            json_array_append_new(warnings, json_sprintf("%s keeps the previous password, so repeat this later (%s)",
+            json_array_append_new(warnings, json_sprintf("%s keeps the previous password until it synchronizes (%s)",
                                                          id, rf_json_field(answer, "error")));
     }
     return warnings;
@@ -51,7 +48,7 @@ static int run(struct rf_call *call, rf_error **err)
     if (!hash || (profile->access.cockpit_totp && (!uri || rf_add_qr_code(runner, result, uri, err) < 0)) ||
         rf_staff_set_password(runner, "", name, hash, err) < 0)
         return -1;
-    json_t *warnings = send_to_members(runner, name, hash);
+    json_t *warnings = send_to_members(runner);
     json_object_set_new(result, "warnings", warnings);
     rf_call_print(call, json_incref(result), print_text);
     return json_array_size(warnings) ? RF_FAILED : RF_OK;
@@ -61,7 +58,7 @@ const struct rf_subcommand rf_cmd_staff_password = {
     RF_COMMAND("staff password", "NAME [--json]", run),
     .summary = "give a staff account a new password, and print it once",
     .help = "Ends the account's sessions. In a cluster, all members get the same password.\n"
-            "Exit status 3 with a password: a member did not answer, and keeps the previous one.\n",
+            "Exit status 3 with a password: a member did not answer, and keeps the previous one until it returns.\n",
     RF_ONLY_JSON("print the password and the TOTP seed as JSON"),
     .words = {1, 1, "expected one account of `access.staff`"},
     .access = RF_ACCESS_PROFILE,
