@@ -14,6 +14,7 @@
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
@@ -112,10 +113,8 @@ static int power_off(const struct rf_node_guest *guest, rf_error **err)
     const char *name = guest->asked->name;
     int off = rf_domain_shut_down(guest->node->libvirt, name, HUNG_SECONDS, err);
     if (off == 0) {
-        fprintf(
-            stderr,
-            "richtfest: waiting up to %d s for %s; if it hangs, press Ctrl-C and run 'richtfest guest recover %s'\n",
-            SHUTDOWN_SECONDS, name, name);
+        fprintf(stderr, "richtfest: waiting up to %d s for %s; 'richtfest guest shutdown %s --force' cuts its power\n",
+                SHUTDOWN_SECONDS, name, name);
         off = rf_domain_shut_down(guest->node->libvirt, name, SHUTDOWN_SECONDS - HUNG_SECONDS, err);
     }
     if (off == 0)
@@ -163,6 +162,14 @@ int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *gues
                              : rf_agent_ping(agent, PING_SECONDS, NULL) == 0            ? SHUTDOWN_SECONDS
                                                                                         : HUNG_SECONDS;
     return power_off_within(env, guest, seconds, err);
+}
+
+int rf_guest_end_waiting(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *shutdown = rf_claim_holder(guest->node, name, RF_OP_SHUTDOWN),
+                     *restart = highly_available(guest) ? NULL : rf_claim_holder(guest->node, name, RF_OP_START);
+    return shutdown || restart ? rf_domain_kill(guest->node->libvirt, name, err) : 0;
 }
 
 int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)

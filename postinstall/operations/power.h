@@ -25,3 +25,6 @@ int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *gues
 
 /* Shuts down a guest with `state: stopped`. Argument: rf_node_guest. */
 extern const struct rf_step_ops rf_step_stop;
+
+/* Cuts the power, without a claim, if a shutdown or reboot holds the claim and may be waiting for the guest. */
+int rf_guest_end_waiting(const struct rf_node_guest *guest, rf_error **err);
