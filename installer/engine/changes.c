@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/drift.h"
+#include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 #include "profiles/diff.h"
 
@@ -33,6 +34,7 @@ static const char *const sentences[][2] = {
     {"ends-backups", "backups end"},
     {"widens-access", "access becomes wider"},
     {"resets", "a change made outside the profile is lost"},
+    {"reuses-disks", "the guest gets the kept disks of a removed guest, and its retention applies to their backups"},
 };
 
 static const char *sentence(const char *id)
@@ -125,10 +127,9 @@ static bool ends_backups(const struct change *change)
         return matches(change, "guests#.name");
     if (change->was && matches(change, "guests#.data_disks*"))
         return !change->now && change->is->data_disks_count < change->was->data_disks_count;
-    if (matches(change, "backup.copy.repository"))
-        return !change->after->backup.copy.repository;
-    return matches(change, "@(backup.repository|backup.read_only|guests#.backup)") &&
-           !backs_up(change->after, change->is);
+    if (matches(change, "backup.?(copy.)repository"))
+        return change->old;
+    return matches(change, "@(backup.read_only|guests#.backup)") && !backs_up(change->after, change->is);
 }
 
 static bool prunes(const rf_profile *profile, bool copy)
@@ -185,7 +186,7 @@ static bool widens_access(const struct change *change)
     const rf_profile *before = change->before, *after = change->after;
     const bool reorders = change->old && change->now && strstr(change->now, ", ");
     if (change->now && !reorders && strcmp(change->now, "(empty)") != 0 &&
-        (matches(change, grants) || (change->was && matches(change, exposes))))
+        (matches(change, grants) || matches(change, exposes)))
         return true;
     return opens_port(change, "ssh", &before->access.ssh, &after->access.ssh) ||
            opens_port(change, "cockpit", &before->access.cockpit, &after->access.cockpit) ||
@@ -246,12 +247,25 @@ static void add_resets(json_t *changes, const struct rf_node_guest *guest, const
     }
 }
 
+/* A removed guest keeps its records until its disks are deleted. */
+static void warn_of_reuse(json_t *changes, const rf_profile *before, const rf_profile *after)
+{
+    for (size_t i = 0; i < after->guests_count; i++) {
+        const char *name = after->guests[i].name;
+        rf_autofree char *key = rf_format("guests[%s].name", name);
+        if (!rf_profile_guest(before, name) && rf_record_exists(rf_record("", RF_REC_SETTLED, name)))
+            json_object_set_new(rf_json_find(changes, "key", key), "risk", json_string("reuses-disks"));
+    }
+}
+
 json_t *rf_changes(const rf_profile *before, const rf_profile *after, const json_t *facts)
 {
     rf_autoproblems rf_problems problems = {0};
     json_t *changes = rf_profile_diff(before->document, after->document);
     for (size_t i = 0; i < json_array_size(changes); i++)
         judge(json_array_get(changes, i), before, after);
+    if (facts)
+        warn_of_reuse(changes, before, after);
 
     rf_autoprofile rf_profile *valid =
         facts ? rf_profile_parse("", before->text, strlen(before->text), &problems) : NULL;

@@ -128,7 +128,8 @@ static void say_missing(const struct check *check, const struct rf_recipe_settin
     const char *first = json_string_value(json_array_get(setting->choices, 0));
     const char *example = first ? first : setting->type->example;
     rf_autofree char *path = rf_format("settings.%s", setting->name);
-    problem(check, path, "this setting is required (%s); for example '%s: %s'", setting->title, setting->name, example);
+    rf_autofree char *hint = example ? rf_format("; for example '%s: %s'", setting->name, example) : NULL;
+    problem(check, path, "this setting is required (%s)%s", setting->title, hint ?: "");
 }
 
 static void check_settings(const struct check *check, const rf_recipe *recipe, const json_t *all)

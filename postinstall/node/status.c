@@ -16,9 +16,11 @@
 #include "postinstall/health/health.h"
 #include "postinstall/health/probe_cache.h"
 #include "postinstall/health/status_ask.h"
+#include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/drift.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/placement.h"
@@ -165,6 +167,11 @@ static void add_drift(json_t *json, const struct rf_node_guest *guest, int state
     if (rf_guest_stopped(guest) && state != VIR_DOMAIN_RUNNING && rf_guest_placement(guest) != RF_GUEST_LOST)
         json_object_set_new(json, "stopped", json_true());
     json_object_update_new(json, json_pack("{s:o*}", "drift", rf_guest_drift_now(guest)));
+    rf_autodomain virDomainPtr domain =
+        state == VIR_DOMAIN_NOSTATE ? NULL : rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
+    rf_autojson json_t *devices = domain ? rf_added_devices_at_risk(domain) : NULL;
+    rf_autofree char *added = devices ? rf_added_devices_dropped(guest, devices) : NULL;
+    json_object_update_new(json, json_pack("{s:s*}", "added_devices", added));
 }
 
 /* `probes` NULL: use the recorded results. */

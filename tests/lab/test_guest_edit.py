@@ -7,6 +7,7 @@ import time
 import pytest
 
 from richtfest_lab.benches.container import wait_for
+from richtfest_lab.nodes.backup_node import HALT
 from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations import recovery_site
@@ -160,3 +161,41 @@ def test_any_member_stops_and_starts_a_guest(program, tmp_path):
         assert "2GiB" in stored(n2) and steps_left(n1) == []
         richtfest(n2, "guest add new --recipe custom --yes")
         assert "node: n2" in stored(n2)
+
+
+@pytest.mark.core
+def test_a_new_guest_warns_of_kept_disks_and_open_ports_and_must_fit(node):
+    def risks(words):
+        return {change.get("risk") for change in document(node, words)["steps"][0]["changes"]} - {None}
+
+    assert risks("guest add web --recipe custom memory=128MiB") == set()
+    assert risks("guest add web --recipe custom memory=128MiB open=all") == {"widens-access"}
+    assert risks("profile set backup.repository=/srv/other") == {"ends-backups"}
+    assert document(node, "guest set box memory=4TiB")["errors"][0]["key"] == "guests[0].memory"
+    node.path("/root/hung.raw").write_bytes(HALT.ljust(1 << 20, b"\0"))
+    add = "guest add hung --recipe custom --like /root/hung.raw --like /root/data memory=128MiB settings.health=running"
+    richtfest(node, f"{add} settings.firmware=bios --yes")
+    richtfest(node, "guest import hung /root/hung.raw /root/data")
+    richtfest(node, "apply --node")
+    for waiting in ("shutdown", "reboot"):  # this guest ignores the power button
+        richtfest(node, "guest start hung")
+        command = node.spawn("richtfest", "guest", waiting, "hung")
+        wait_for(lambda: "guest " + waiting in node.path("/run/richtfest/lock").read_text(), "the node lock")
+        time.sleep(1)
+        node.run("timeout", "120", "richtfest", "guest", "shutdown", "hung", "--force")
+        command.communicate()
+        assert node.virsh("domstate", "hung") == "shut off"
+    richtfest(node, "guest remove hung --yes --accept-risks")
+    assert risks(add) == {"reuses-disks"}
+    richtfest(node, "guest delete hung --with-its-disk")
+    assert risks(add) == set()
+
+
+@pytest.mark.core
+def test_a_device_that_was_added_by_hand_is_reported(node):
+    def added():
+        return document(node, "status --recorded")["guests"]["guests"][0].get("added_devices")
+
+    assert added() is None
+    node.virsh("attach-interface", "box", "network", "guests", "--mac", "52:54:00:00:00:09", "--config")
+    assert "the NIC 52:54:00:00:00:09" in added()

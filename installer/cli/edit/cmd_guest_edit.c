@@ -2,11 +2,13 @@
 /* richtfest guest add, set, remove. */
 #include "base/core/memory.h"
 #include "installer/cli/edit/edit_command.h"
+#include "installer/cli/edit/like.h"
 #include "installer/cli/workstation/new_profile.h"
 
 struct options {
     struct rf_edit_options edit;
     const char *recipe, *cores, *memory, *disk, *pool, *bridge;
+    struct rf_argv like;
 };
 
 static int require_guest(const rf_profile *profile, const char *name, rf_error **err)
@@ -42,6 +44,15 @@ const struct rf_subcommand rf_cmd_guest_set = {
     RF_EDIT_ROW,
 };
 
+static int take_hardware(struct rf_call *call, const char *prefix, struct rf_edits *edits, rf_error **err)
+{
+    struct rf_argv *files = &((struct options *)call->options)->like;
+    if (!files->count)
+        return 0;
+    rf_argv_add(files, NULL);
+    return rf_edits_like(edits, prefix, files->words, rf_call_runner(call), err);
+}
+
 static int make_add(struct rf_call *call, const rf_profile *profile, struct rf_edits *edits, rf_error **err)
 {
     const struct options *options = call->options;
@@ -54,6 +65,8 @@ static int make_add(struct rf_call *call, const rf_profile *profile, struct rf_e
 
     /* By its index, because the name has not been validated yet. */
     rf_autofree char *prefix = rf_format("guests[%zu].", profile->guests_count);
+    if (take_hardware(call, prefix, edits, err) < 0)
+        return -1;
     const bool elsewhere = !rf_same(rf_profile_home(profile, &(struct rf_guest){0}), profile->node.id);
     const char *const values[][2] = {{"cores", options->cores},
                                      {"memory", options->memory},
@@ -88,7 +101,10 @@ const struct rf_subcommand rf_cmd_guest_add = {
                RF_TEXT(memory, "memory", "SIZE", "set the memory, as in 8GiB"),
                RF_TEXT(disk, "disk", "SIZE", "set the size of the boot disk"),
                RF_TEXT(pool, "pool", "POOL", "create the disks in this pool"),
-               RF_TEXT(bridge, "bridge", "BRIDGE", "add a NIC on this bridge"), RF_EDIT_OPTIONS),
+               RF_TEXT(bridge, "bridge", "BRIDGE", "add a NIC on this bridge"),
+               RF_OPTION_LIST(struct options, like, "like", "FILE",
+                              "take the hardware of this VM; repeat it for each file of 'guest import'"),
+               RF_EDIT_OPTIONS),
     .words = {1, RF_MANY, "expected a name for the guest"},
     RF_EDIT_ROW,
 };

@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/core/units.h"
 #include "installer/cli/apply.h"
 #include "installer/cli/prompt.h"
 #include "installer/engine/changes.h"
@@ -13,6 +14,7 @@
 #include "installer/engine/stored.h"
 #include "installer/run/inputs.h"
 #include "postinstall/guest/data_disk.h"
+#include "postinstall/model/capacity.h"
 
 #include <errno.h>
 #include <string.h>
@@ -140,16 +142,35 @@ static enum rf_code edit(struct editing *self, rf_edit_maker *make, rf_error **e
 }
 
 /* `apply` would store such a profile and then fail, and so would the guest's backups. */
-static int require_disks_listed(const struct editing *self, rf_error **err)
+static int require_disks_listed(const struct editing *self, const rf_node_model *model, rf_error **err)
 {
-    rf_autoproblems rf_problems ignored = {0};
-    rf_autonodemodel rf_node_model *model = rf_on_node_model(self->review.profile, &ignored);
-    for (size_t i = 0; model && i < model->guests_count; i++) {
+    for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_guest *is = model->guests[i].asked, *was = rf_profile_guest(self->before, is->name);
         if (was && is->data_disks_count < was->data_disks_count && rf_data_disks_listed(&model->guests[i], err) < 0)
             return rf_wrap(err, "cannot remove the disk yet");
     }
     return 0;
+}
+
+static uint64_t memory_to_run(const struct rf_node_guest *guest)
+{
+    return rf_guest_is_local(guest) && !rf_guest_stopped(guest) ? guest->memory + RF_GUEST_OVERHEAD : 0;
+}
+
+/* `apply` only warns, because a node must come up with less memory too. The guest would then not start. */
+static void check_memory(struct editing *self, const rf_node_model *model)
+{
+    const uint64_t room = rf_capacity_room(model->profile, self->review.machine->memory);
+    uint64_t sum = 0;
+    for (size_t i = 0; i < model->guests_count; i++)
+        sum += memory_to_run(&model->guests[i]);
+    for (size_t i = 0; sum > room && i < model->guests_count; i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        const struct rf_guest *was = rf_profile_guest(self->before, guest->asked->name);
+        rf_autofree char *key = rf_format("guests[%zu].memory", i), *excess = rf_size_text_binary(sum - room);
+        if (memory_to_run(guest) && (!was || guest->asked->memory > was->memory))
+            rf_problem(&self->problems, key, "this is %s more than the node has left for guests", excess);
+    }
 }
 
 static enum rf_code plan(struct editing *self, rf_error **err)
@@ -160,8 +181,14 @@ static enum rf_code plan(struct editing *self, rf_error **err)
         return RF_OK;
     }
     const enum rf_code code = rf_review_make(&self->review, self->after, NULL, NULL, &self->problems, err);
-    if (code != RF_OK || require_disks_listed(self, err) < 0)
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autonodemodel rf_node_model *model = code == RF_OK ? rf_on_node_model(self->review.profile, &ignored) : NULL;
+    if (code != RF_OK || (model && require_disks_listed(self, model, err) < 0))
         return code ?: RF_FAILED;
+    if (model)
+        check_memory(self, model);
+    if (self->problems.count)
+        return RF_BAD_MACHINE;
     rf_autojson json_t *all = rf_review_json(&self->review);
     self->steps = json_array();
     for (size_t i = 0; i < json_array_size(all); i++)
