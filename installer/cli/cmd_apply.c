@@ -41,7 +41,7 @@ static int check(struct rf_call *call)
     if (options->unattended && !options->node)
         return rf_usage(call, "--unattended requires --node");
     call->access = options->node ? RF_ACCESS_NODE : RF_ACCESS_NONE;
-    call->audience = options->unattended ? RF_AUDIENCE_CONSOLES : call->audience;
+    call->audience = options->unattended && !call->json ? RF_AUDIENCE_CONSOLES : call->audience;
     return 0;
 }
 

@@ -34,6 +34,7 @@ import guests  # noqa: E402
 import imports  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
+import page_scale  # noqa: E402
 import pools  # noqa: E402
 import replication  # noqa: E402
 import restores  # noqa: E402
@@ -333,11 +334,15 @@ def rows_page(table, _options, folder):
     web_page.rows(table.add, f"{folder}/page", os.environ.get("RF_ISO") or str(ISO), str(PROGRAM))
 
 
+def rows_page_scale(table, _options, folder):
+    page_scale.rows(table.add, f"{folder}/page-scale", str(PROGRAM))
+
+
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
         "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives,
         "restore": rows_restore, "first-boot": rows_first_boot, "fleet": rows_fleet,
-        "fleet-answers": rows_fleet_answers}
+        "fleet-answers": rows_fleet_answers, "page-scale": rows_page_scale}
 ON_REQUEST = {"quick": rows_quick, "complete-restore": rows_complete_restore, "pool-io": rows_pool_io,
               "pool-moves": rows_pool_moves, "pool-failover": rows_pool_failover}
 

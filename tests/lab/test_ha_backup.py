@@ -201,6 +201,18 @@ def test_a_running_guest_is_recovered_from_its_backup_and_protected_again(site):
     active.sh(f"rm {POOL}/{GUEST}.before-*.qcow2")
 
 
+def test_a_stopped_guest_stays_off_and_returns_after_its_power_is_cut(site):
+    active = ends(site)[0]
+    active.sh(f"richtfest guest set {GUEST} state=stopped --yes; richtfest apply --node")
+    assert GUEST not in active.sh("virsh list --name")
+    active.sh(f"richtfest guest set {GUEST} state= --yes")
+    assert site.protected(active)[0] is active
+    active.sh(f"richtfest guest shutdown {GUEST} --force")
+    assert GUEST not in active.sh("virsh list --name")
+    active.sh(f"richtfest guest start {GUEST}")
+    assert site.protected(active)[0] is active
+
+
 def test_a_guest_whose_image_does_not_open_is_restored_and_keeps_its_replicas(site):
     active = ends(site)[0]
     active.sh(f"richtfest backup run {GUEST}; richtfest guest shutdown {GUEST}")

@@ -130,8 +130,7 @@ def describe_guest(page, name, *files):
     page.click("Guests")
     page.open("New guest")
     page.fill({"name": name, "recipe": "custom", "memory": "128 MiB", "disk": "1 GiB", "cores": "1",
-               "settings.health": "running", "settings.drivers": "virtio", "settings.firmware": "bios",
-               "settings.port": "3389"})
+               "settings.drivers": "virtio", "settings.firmware": "bios", "settings.nic_name": "ens18"})
     page.choose("upload", *files)
     page.picture("new-guest-upload")
     page.click("Show plan")
@@ -205,10 +204,13 @@ def test_power_and_changes_by_hand(opened):
 
 def test_a_clone_is_powered_off_removed_and_deleted(opened):
     node, page = opened
+    node.virsh("setmaxmem box 512M --config; setmem box 512M --config")
     page.open("Clone")
     page.type("twin")
     page.click("Clone")
     page.finish()
+    assert "524288" in node.virsh("dumpxml", "--inactive", "box")
+    node.run("richtfest", "apply", "--node")
     assert nothing_left(node)
     page.click("Guests")
     page.click("twin")
@@ -220,6 +222,10 @@ def test_a_clone_is_powered_off_removed_and_deleted(opened):
     page.open("Remove")
     apply(node, page, "Backups end.", risky=True)
     page.click("Guests")
+    page.open("New guest")
+    page.fill({"name": "twin", "recipe": "custom", "source": "/root/disk.raw"})
+    page.expect("#field-name", "A removed guest has this name.")
+    page.click("Cancel")
     page.open("Delete", row="twin")
     page.type("twin")
     page.click("Delete")
@@ -256,7 +262,7 @@ def test_an_unfinished_upload_changes_nothing(opened, folder):
         file.truncate(1 << 43)
     describe_guest(page, "large", folder / "large.iso")
     page.click("Apply")
-    assert "the upload needs 8.80 TB" in page.finish("failed")
+    assert "the upload needs 17.6 TB" in page.finish("failed")
     os.truncate(folder / "large.iso", 4 << 30)
     for leave in (False, True):
         describe_guest(page, "large", folder / "large.iso")
@@ -387,7 +393,9 @@ def test_a_file_is_downloaded_from_a_backup_of_an_uploaded_vm(opened, folder):
                    check=True)
     describe_guest(page, "files", folder / "vm_1.raw", folder / "vm.raw")
     page.click("Back")
-    submit(node, page, {"data_disks+": "1 GiB"}, "guests[files].recipe")
+    page.click("Move up")
+    submit(node, page, {}, "guests[files].recipe", "the VM's own disks")
+    assert len(values(node)["guests"][-1]["data_disks"]) == 1
     show(page, "files")
     run(node, page, "Back up now")
     page.open("Files")

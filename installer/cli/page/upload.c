@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <poll.h>
 #include <string.h>
@@ -26,7 +27,8 @@ static int check(const rf_node_model *model, const json_t *files, rf_error **err
             return rf_fail(err, RF_USAGE, "each upload needs a file name of its own, without a directory");
         if (rf_json_integer(file, "size", 0) <= 0)
             return rf_fail(err, RF_USAGE, "%s is empty", name);
-        total += (uint64_t)rf_json_integer(file, "size", 0);
+        /* An ISO is copied within the volume. A VM may go to another pool, which the import checks. */
+        total += (uint64_t)rf_json_integer(file, "size", 0) * (fnmatch("*.iso", name, FNM_CASEFOLD) == 0 ? 2 : 1);
     }
     const uint64_t left = rf_pool_room_left(model, RF_MAIN_POOL);
     rf_autofree char *needed = rf_size_text(total), *free_space = rf_size_text(left);

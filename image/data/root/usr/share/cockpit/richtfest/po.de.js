@@ -516,8 +516,6 @@ cockpit.locale({
             "Ein Beobachter sieht nur zu. Ein Operator steuert auch Gäste.",
         "Add a staff account": "Mitarbeiterkonto hinzufügen",
         "Add account": "Konto hinzufügen",
-        "An ISO, OVA, vzdump backup or disk image. Choose an OVF together with its disks.":
-            "ISO, OVA, vzdump-Sicherung oder Platten-Image. Wählen Sie eine OVF-Datei zusammen mit ihren Platten.",
         "An operator's guests": "Gäste eines Operators",
         "Backup": "Sicherung",
         "Cancel upload": "Hochladen abbrechen",
@@ -590,5 +588,26 @@ cockpit.locale({
         "Upload": "Hochladen",
         "Viewer": "Beobachter",
         "The guest continues without its newer data.": "Der Gast läuft ohne seine neueren Daten weiter.",
+        "$0 has devices that are not in the profile": "$0 hat Geräte, die nicht im Profil stehen",
+        "A guest has this name already.": "Ein Gast hat bereits diesen Namen.",
+        "A removed guest has this name. Delete it under Guests, or choose another name.":
+            "Ein entfernter Gast hat diesen Namen. Löschen Sie ihn unter „Gäste“, oder wählen Sie einen anderen Namen.",
+        "After the upload, the VM's own disks and hardware fill in what you have left empty.":
+            "Nach dem Hochladen ergänzen Platten und Hardware der VM, was Sie leer gelassen haben.",
+        "An uncompressed ISO, an OVA, an OVF with its disks, or a vzdump backup.":
+            "Eine unkomprimierte ISO, eine OVA, eine OVF-Datei mit ihren Platten oder eine vzdump-Sicherung.",
+        "If the guest has been added, click Install on its page to try again.":
+            "Falls der Gast angelegt wurde, versuchen Sie es auf seiner Seite mit „Installieren“ erneut.",
+        "It also has the same bridge and open ports.": "Auch Bridge und offene Ports sind gleich.",
+        "MAC address": "MAC-Adresse",
+        "Move up": "Nach oben",
+        "Of several disk images, the first is the boot disk.":
+            "Von mehreren Platten-Images ist das erste die Startplatte.",
+        "The guest gets the kept disks of a removed guest. Its retention applies to their backups.":
+            "Der Gast erhält die aufbewahrten Platten eines entfernten Gastes. Seine Aufbewahrungsfristen gelten " +
+            "für deren Sicherungen.",
+        "The next change of its hardware drops them. An added disk makes its backups fail.":
+            "Die nächste Änderung der Hardware entfernt sie. Mit einer zusätzlichen Platte schlagen die Sicherungen " +
+            "fehl.",
     }).map(([english, german]) => [english, [null, german]])),
 });

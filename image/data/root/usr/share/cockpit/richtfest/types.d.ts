@@ -42,7 +42,7 @@ interface Guest {
     stale?: boolean; checked?: number; published?: string; certificate_warning?: string; restart_needed?: boolean;
     waiting?: string[]; ha?: { protected: boolean; detail?: string };
     joins?: string; directory?: string; application?: string; router?: boolean; trial?: boolean;
-    stopped?: boolean; drift?: Record<string, { actual: string; profile: string }>;
+    added_devices?: string; stopped?: boolean; drift?: Record<string, { actual: string; profile: string }>;
 }
 /** `node` is set for a guest on another cluster member. */
 interface PlacedGuest extends Guest { node?: string }
@@ -118,7 +118,8 @@ interface Source<T> { data: T | null; error: string | null; at: number }
 /** An `upload` stands for the path of that one of `files`. */
 interface Command { words: (string | { upload: string })[]; input?: string; files?: File[] }
 /** A command that edits the profile. `values` are its KEY=VALUE words, and `base` is the profile's checksum. */
-interface Edit { command: string[]; target?: string; values?: string[]; base?: string; node?: string }
+interface Edit { command: string[]; target?: string; values?: string[]; base?: string; node?: string;
+                 like?: Command["words"] }
 interface Task { title: string; state: "running" | "done" | "failed"; started: number; steps: Map<string, RunEvent>;
                  notes: string[]; hint?: string; upload?: AbortController }
 interface DialogView { title: string; body: Child; buttons?: Child; closeLabel?: string; wide?: boolean }

@@ -4,8 +4,7 @@
 import { on, query, read } from "../lib/commands.js";
 import { h } from "../lib/dom.js";
 import { _, errorText } from "../lib/format.js";
-import { hostStatus } from "../lib/health.js";
-import { redraw, store } from "../lib/store.js";
+import { redraw } from "../lib/store.js";
 import { adminButton, alert, busy, icon, subtle } from "../lib/widgets.js";
 import { valueList } from "./changes.js";
 import { checkbox, field, openDialog } from "./dialog.js";
@@ -13,7 +12,14 @@ import { diff } from "./diff.js";
 import { runTask } from "./task.js";
 
 /** @type {Command} */
-export const APPLY_STORED = { words: ["apply", "--json", "--node"] };
+const APPLY_STORED = { words: ["apply", "--json", "--node"] };
+
+/**
+ * Completes an action without a plan of its own. It adds no disk, starts no guest that someone has shut down, and
+ * resets no change by hand.
+ * @type {Command}
+ */
+export const FOLLOW_UP = { words: [...APPLY_STORED.words, "--unattended"] };
 
 /**
  * `text` replaces the `stored` profile, whose checksum is `base`.
@@ -25,13 +31,6 @@ export const APPLY_STORED = { words: ["apply", "--json", "--node"] };
 const diskWarning = disks => disks.length > 0 &&
     alert("warning", _("These disks are added to the arrays and overwritten"),
           disks.map(disk => h("div", {}, `${disk.name}: ${disk.identity}`)));
-
-/**
- * Applying any profile also adds the disks that are waiting.
- * @param {PlacedGuest} guest
- */
-export const newDiskWarning = guest =>
-    store.status.data && diskWarning(hostStatus(store.status.data, guest)?.storage.joining ?? []);
 
 /**
  * `status` fails if the stored profile is invalid.
@@ -52,17 +51,22 @@ async function planText(text, node) {
              warnings: ok ? message : "", disks, stored, base, text };
 }
 
-/** @param {Edit} edit @param {string[]} options */
+/** @param {Edit} edit @param {Command["words"]} options */
 const editCommand = ({ command, target, values, base }, ...options) => ({
     words: [...command, "--json", ...options, ...base ? ["--replaces", base] : [], "--", ...target ? [target] : [],
             ...values ? ["-"] : []],
     input: JSON.stringify(values),
 });
 
+/** @param {Edit} edit @param {boolean} uploaded whether the uploads are on the node by then */
+const likeOptions = ({ like = [] }, uploaded) =>
+    like.filter(file => uploaded || typeof file === "string").flatMap(file => ["--like", file]);
+
 /** @param {Edit} edit @returns {Promise<Plan>} */
 async function planEdit(edit) {
-    const { words, input } = editCommand(edit, "--dry-run");
-    const [answer, disks] = await Promise.all([query(on(edit.node, words), { input }), newDisks(edit.node)]);
+    const { words, input } = editCommand(edit, "--dry-run", ...likeOptions(edit, false));
+    const [answer, disks] =
+        await Promise.all([query(on(edit.node, words.map(String)), { input }), newDisks(edit.node)]);
     return { steps: [], errors: [], warnings: "", ...answer, stored: answer.before, disks };
 }
 
@@ -99,9 +103,10 @@ function stepList({ steps, warnings, disks }) {
  * The plan is made again when the admin confirms, because disks and the stored profile may have changed meanwhile.
  * `checked` gets the errors instead of the dialog, and `back` follows if nothing is applied.
  * @param {{title: string, makePlan: () => Promise<Plan>, commands: (plan: Plan) => Command[], base?: string,
- *          node?: string, checked?: (errors: ProfileError[]) => void, back?: () => void}} request
+ *          node?: string, note?: string | false, hint?: string, checked?: (errors: ProfileError[]) => void,
+ *          back?: () => void}} request
  */
-function review({ title, makePlan, commands, base, node, checked, back }) {
+function review({ title, makePlan, commands, base, node, note, hint, checked, back }) {
     const agreed = field(false);
     /** @type {Plan | null} */
     let plan = null;
@@ -119,7 +124,7 @@ function review({ title, makePlan, commands, base, node, checked, back }) {
             if (confirmed && !changed && !cancelled) {
                 applied = true;
                 close();
-                runTask(title, commands(plan), { node });
+                runTask(title, commands(plan), { node, hint });
             } else if (checked && plan.errors.length) {
                 close();
             }
@@ -145,6 +150,7 @@ function review({ title, makePlan, commands, base, node, checked, back }) {
                 changed && alert("warning", _("The plan has changed. Review it again.")),
                 overwrites && alert("warning", _("The stored profile has changed since you began editing"),
                                     _("Applying your text undoes those changes.")),
+                note && alert("info", note),
                 valueList(shown.steps.flatMap(step => step.changes ?? [])),
                 stepList(shown),
                 shown.text !== undefined && changes(shown.stored, shown.text),
@@ -179,14 +185,19 @@ export const reviewStored = (title, node) =>
 export const acceptDisks = () => reviewStored(_("Accept disk"));
 
 /**
- * `then` are commands that follow the edit.
+ * `then` are commands that follow the edit. The profile may change during their upload; an edit without risks then
+ * still applies, and is refused only if it has one by that time.
  * @param {string} title @param {Edit} edit
  * @param {{then?: Command[], checked?: (errors: ProfileError[]) => void, back?: () => void}} options
  */
 export const reviewEdit = (title, edit, { then = [], ...options } = {}) => review({
     title, ...options, node: edit.node, makePlan: () => planEdit(edit),
-    commands: ({ base, steps }) => [
-        editCommand({ ...edit, base }, "--yes", ...steps.some(step => step.destroys) ? ["--accept-risks"] : []),
-        ...then,
-    ],
+    note: edit.like?.some(file => typeof file !== "string") &&
+        _("After the upload, the VM's own disks and hardware fill in what you have left empty."),
+    hint: then.length ? _("If the guest has been added, click Install on its page to try again.") : undefined,
+    commands({ base, steps }) {
+        const risky = steps.some(step => step.destroys), uploads = then.some(({ files }) => files?.length);
+        return [editCommand({ ...edit, base: uploads && !risky ? undefined : base }, "--yes",
+                            ...risky ? ["--accept-risks"] : [], ...likeOptions(edit, true)), ...then];
+    },
 });

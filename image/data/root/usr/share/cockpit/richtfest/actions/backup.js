@@ -3,7 +3,7 @@
 
 import { _, dateTime } from "../lib/format.js";
 import { alert } from "../lib/widgets.js";
-import { APPLY_STORED, newDiskWarning } from "./apply.js";
+import { FOLLOW_UP } from "./apply.js";
 import { checkbox, field, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
 
@@ -37,8 +37,7 @@ export const discardTrial = ({ name, node }) => confirmTask({
 });
 
 /** @param {PlacedGuest} guest @param {Backup} backup */
-export function restore(guest, backup) {
-    const { name, state, node } = guest;
+export function restore({ name, state, node }, backup) {
     const typed = field(""), live = field(false);
     confirmTask({
         title: _("Restore $0", name),
@@ -51,12 +50,11 @@ export function restore(guest, backup) {
             _("The guest is shut down, restored, and started by applying the profile. Its current disk is kept."),
             textInput(_("Type $0 to confirm", name), typed),
             checkbox(_("Start at once, and fetch the data in the background"), live),
-            newDiskWarning(guest),
         ],
         commands: () => [...state === "not defined" ? [] : [{ words: ["guest", "shutdown", "--json", "--", name] }],
                          { words: ["backup", "restore", "--json", "--at", backup.id, ...live.value ? ["--live"] : [],
                                    "--", name] },
-                         ...live.value ? [] : [APPLY_STORED]],
+                         ...live.value ? [] : [FOLLOW_UP]],
         hint: _("If the guest is off now, apply the profile to start it."),
     });
 }

@@ -22,6 +22,7 @@ const sentence = id => ({
     "ends-backups": _("Backups end."),
     "widens-access": _("Access becomes wider."),
     resets: _("A change made outside the profile is lost."),
+    "reuses-disks": _("The guest gets the kept disks of a removed guest. Its retention applies to their backups."),
 })[id] ?? id;
 
 /**

@@ -81,11 +81,16 @@ export function fileInput(name, label, target, help) {
     };
     const choose = () => /** @type {HTMLElement} */ (document.querySelector(`dialog input[name=${name}]`)).click();
     const clear = () => onchange({ target: document.createElement("input") });
+    const moveUp = (/** @type {number} */ index) => {
+        target.value.splice(index - 1, 0, ...target.value.splice(index, 1));
+        redraw();
+    };
     return h("div.rf-field", { role: "group", "aria-label": label }, h("strong", {}, label),
              h("input", { type: "file", name, multiple: true, hidden: true, onchange }),
              row(button(_("Choose file"), choose, { small: true }),
                  target.value.length > 0 && button(_("Clear"), clear, { small: true, kind: "link" })),
-             h("div.rf-message", {}, target.value.map(file => h("div", {}, `${file.name} (${size(file.size)})`))),
+             h("div.rf-message", {}, target.value.map((file, index) => h("div", {}, `${file.name} (${size(file.size)})`,
+               index > 0 && button(_("Move up"), () => moveUp(index), { small: true, kind: "link" })))),
              subtle(help));
 }
 

@@ -12,7 +12,7 @@ import { fileInput, openDialog } from "./dialog.js";
 /**
  * `key` is relative to what the command edits. `type` is that of the schema or of a recipe's setting.
  * @typedef {{key: string, label: string, type: string, value?: any, choices?: string[], placeholder?: string,
- *            help?: string, required?: boolean, files?: {value: File[]}}} Field
+ *            help?: string, required?: boolean, files?: {value: File[]}, error?: string}} Field
  * @typedef {{title?: string, fields: Field[], folded?: boolean}} Section
  * @typedef {Record<string, string>} Typed what the admin has entered, by key
  * @typedef {{profile: StoredProfile, recipes: Recipe[]}} FormData
@@ -123,7 +123,8 @@ function formView(sections, typed, errors, unfolded) {
         h("div.rf-stack", {}, others.length > 0 && alert("danger", _("The profile cannot be applied"),
           others.map(({ key, message }) => h("div", {}, key && `${key}: `, message)))),
         sections.filter(({ fields }) => fields.length).map(({ title, fields, folded }) => {
-            const errorsOf = (/** @type {Field} */ field) => errors.filter(error => owner(error) === field);
+            const errorsOf = (/** @type {Field} */ field) => field.error
+                ? [{ line: null, key: null, message: field.error }] : errors.filter(error => owner(error) === field);
             const grid = h("div.rf-fields", {}, fields.map(field => fieldView(field, typed, errorsOf(field))));
             const open = !folded || unfolded.has(title) || fields.some(field => errorsOf(field).length);
             const onclick = (/** @type {Event} */ event) => {

@@ -4,7 +4,7 @@
 import { _, memorySize, size } from "../lib/format.js";
 import { hostStatus } from "../lib/health.js";
 import { store } from "../lib/store.js";
-import { APPLY_STORED } from "./apply.js";
+import { FOLLOW_UP } from "./apply.js";
 import { field as holder } from "./dialog.js";
 import { asList, changedWords, openForm, schemaField, valueAt } from "./form.js";
 import { UPLOAD_HELP, mediaCommands } from "./media.js";
@@ -44,12 +44,13 @@ function dataDiskFields(guest) {
             { key: "data_disks+", label: _("Add a disk"), type: "size", help: _("For example: $0", "200 GB") }];
 }
 
-/** @param {StoredProfile} profile @param {any} guest @returns {Section} */
-function networkSection(profile, guest) {
+/** @param {StoredProfile} profile @param {any} guest @param {Recipe} [recipe] @returns {Section} */
+function networkSection(profile, guest, recipe) {
     const field = schemaField(profile, "guests[].", guest), bridges = names(profile.values?.network?.bridges);
     return { title: _("Network"), folded: true, fields: [
         field("open", _("Ports open to the VPN")),
         field("reach", _("Guests that it may reach")),
+        ...recipe?.own_system ? [field("mac", _("MAC address"))] : [],
         ...bridges.length ? [field("bridge", _("Bridge"), { choices: bridges, help: "" }), field("vlan", "VLAN"),
                              field("lan.address", _("Address in the LAN"), { placeholder: "dhcp" }),
                              field("lan.open", _("Ports open to the LAN"))] : [],
@@ -105,7 +106,8 @@ export const editGuest = (status, { name, node }) => openForm(_("Edit $0", name)
     const guest = asList(profile.values?.guests).find(entry => entry.name === name) ?? {};
     const recipe = recipes.find(entry => entry.name === guest.recipe);
     return [{ fields: [...hardwareFields(status, profile, guest, recipe), ...dataDiskFields(guest)] },
-            networkSection(profile, guest), backupSection(profile, guest, typed), clusterSection(profile, guest),
+            networkSection(profile, guest, recipe), backupSection(profile, guest, typed),
+            clusterSection(profile, guest),
             { title: _("Settings"), folded: true, fields: settingFields(recipe, guest) }];
 }, (fields, typed) => {
     const values = changedWords(fields, typed).map(withSizeKey);
@@ -125,6 +127,18 @@ const sourceFields = ({ upload, drivers }, windows) => [
     ...windows ? [{ key: "drivers", label: _("Driver ISO"), type: "file", files: drivers, help: _("Optional") }] : [],
 ];
 
+/**
+ * A removed guest can be added again, but its kept disks would boot instead of a new system.
+ * @param {Status} host @param {StoredProfile} profile @param {Typed} typed @param {Files} files
+ */
+function nameError(host, profile, typed, files) {
+    const name = typed.name?.trim(), source = files.upload.value.length > 0 || Boolean(typed.source?.trim());
+    if (names(profile.values?.guests).includes(name))
+        return _("A guest has this name already.");
+    return source && names(host.guests.kept).includes(name)
+        ? _("A removed guest has this name. Delete it under Guests, or choose another name.") : undefined;
+}
+
 /** @param {Status} status @param {Files} files @param {FormData} data @param {Typed} typed @returns {Section[]} */
 function newGuestLayout(status, files, { profile, recipes }, typed) {
     const recipe = chosenRecipe(recipes, typed), windows = typed.recipe === WINDOWS;
@@ -135,7 +149,7 @@ function newGuestLayout(status, files, { profile, recipes }, typed) {
     const host = hostStatus(status, { node: typed.node }) ?? status;
     return [
         { fields: [
-            field("name", _("Name"), { required: true, help: "" }),
+            field("name", _("Name"), { required: true, help: "", error: nameError(host, profile, typed, files) }),
             field("recipe", _("Recipe"), { required: true, choices: [...new Set([...names(recipes), WINDOWS])],
                                            help: windows ? _("Your own Windows ISO or VM") : recipe?.title }),
             ...nodes.length ? [field("node", _("Node"), { choices: nodes, placeholder: status.node.id, help: "" })]
@@ -145,7 +159,7 @@ function newGuestLayout(status, files, { profile, recipes }, typed) {
             { fields: recipe.own_system ? sourceFields(files, windows) : [] },
             { fields: [...hardwareFields(host, profile, {}, windows ? undefined : recipe), ...dataDiskFields({}),
                        ...pools.length ? [pool] : [], ...settings.filter(one => one.required)] },
-            networkSection(profile, {}), backupSection(profile, {}, typed), clusterSection(profile, {}),
+            networkSection(profile, {}, recipe), backupSection(profile, {}, typed), clusterSection(profile, {}),
             { title: _("Settings"), folded: true, fields: settings.filter(one => !one.required) },
         ] : [],
     ];
@@ -159,9 +173,15 @@ function newGuestEdit(files, fields, typed) {
         files: files.upload.value, path: typed.source?.trim() ?? "",
         drivers: shown("drivers") ? files.drivers.value : [],
     }) : [];
-    return Boolean(name && typed.recipe) && {
+    // A run waits for a guest's port, which a system that is not set up yet never opens.
+    const health = shown("source") && !typed["settings.health"] && !typed["settings.port"]
+        ? ["settings.health=running"] : [];
+    const words = media.at(0)?.words ?? [];
+    return Boolean(name && typed.recipe) && !fields.some(field => field.error) && {
         command: ["guest", "add", `--recipe=${typed.recipe}`, ...typed.bridge ? [`--bridge=${typed.bridge}`] : []],
-        target: name, values: changedWords(keys, typed), then: media.length ? [...media, APPLY_STORED] : [],
+        target: name, values: [...changedWords(keys, typed), ...health],
+        then: media.length ? [...media, FOLLOW_UP] : [],
+        like: words[1] === "import" ? words.slice(words.indexOf("--") + 2) : [],
         ...typed.node && { node: typed.node, base: undefined }, // each member has a profile of its own
     };
 }

@@ -3,11 +3,10 @@
 
 import { h } from "../lib/dom.js";
 import { _, ago, dateTime } from "../lib/format.js";
-import { hostStatus } from "../lib/health.js";
 import { checkNow, current, now, store } from "../lib/store.js";
 import { alert } from "../lib/widgets.js";
 import { replicationOf } from "../views/replication.js";
-import { APPLY_STORED, newDiskWarning } from "./apply.js";
+import { FOLLOW_UP } from "./apply.js";
 import { checkbox, field, radios, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
 
@@ -34,9 +33,9 @@ export const deleteSnapshot = ({ name, node }, item) => confirmTask({
     commands: () => [{ words: ["guest", "snapshot", "--json", "--delete", "--", name, item.name] }],
 });
 
-/** @param {Status} status @param {PlacedGuest} guest @param {Snapshot} item */
-export function rollback(status, guest, item) {
-    const { name, node } = guest, reapply = field(store.admin && !hostStatus(status, guest)?.storage.joining.length);
+/** @param {PlacedGuest} guest @param {Snapshot} item */
+export function rollback({ name, node }, item) {
+    const reapply = field(store.admin);
     confirmTask({
         title: _("Roll back $0", name),
         label: _("Roll back"),
@@ -46,10 +45,9 @@ export function rollback(status, guest, item) {
             alert("warning", _("Everything written in $0 since $1 is lost.", name, dateTime(item.taken)),
                   `${_("Snapshot")}: ${item.name}`),
             store.admin && checkbox(_("Apply the profile afterwards, to repeat later changes to it"), reapply),
-            reapply.value && newDiskWarning(guest),
         ],
         commands: () => [{ words: ["guest", "rollback", "--json", "--", name, item.name] },
-                         ...reapply.value ? [APPLY_STORED] : []],
+                         ...reapply.value ? [FOLLOW_UP] : []],
         after: () => checkNow(node), // the recorded probe results describe the guest before the rollback
     });
 }

@@ -2,18 +2,19 @@
 // Gives a guest its system from an ISO or a VM, which is uploaded or already on the node.
 
 import { _ } from "../lib/format.js";
-import { APPLY_STORED, newDiskWarning } from "./apply.js";
+import { FOLLOW_UP } from "./apply.js";
 import { field, fileInput, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
 
-export const UPLOAD_HELP = _("An ISO, OVA, vzdump backup or disk image. Choose an OVF together with its disks.");
+export const UPLOAD_HELP = _("An uncompressed ISO, an OVA, an OVF with its disks, or a vzdump backup.") + " " +
+    _("Of several disk images, the first is the boot disk.");
 
 /**
- * The files that name the VM's parts: an OVF, or else the disks in order, without the extents of a VMDK.
+ * The files that name the VM's parts: an OVF, or else the disks in the chosen order, without the extents of a VMDK.
  * @param {File[]} files
  */
 function mainFiles(files) {
-    const names = files.map(({ name }) => name).sort(), ovf = names.filter(name => /\.ovf$/i.test(name));
+    const names = files.map(({ name }) => name), ovf = names.filter(name => /\.ovf$/i.test(name));
     const disks = names.filter(name => !/-(flat|delta|[sf]\d{3})\.vmdk$/i.test(name));
     return ovf.length ? ovf : disks.length ? disks : names;
 }
@@ -46,8 +47,8 @@ export function insert(guest) {
         node,
         ready: () => commands().some(({ words }) => blank || words[1] === "cdrom"),
         body: () => [fileInput("upload", _("Upload"), files, blank ? UPLOAD_HELP : _("A file that ends in .iso")),
-                     textInput(_("Or a path on the node"), path), blank && newDiskWarning(guest)],
-        commands: () => [...commands(), ...blank ? [APPLY_STORED] : []],
+                     textInput(_("Or a path on the node"), path)],
+        commands: () => [...commands(), ...blank ? [FOLLOW_UP] : []],
     });
 }
 

@@ -5,7 +5,7 @@ import { h } from "../lib/dom.js";
 import { _ } from "../lib/format.js";
 import { checkNow, store } from "../lib/store.js";
 import { alert, button } from "../lib/widgets.js";
-import { APPLY_STORED, newDiskWarning, reviewEdit, reviewStored } from "./apply.js";
+import { FOLLOW_UP, reviewEdit, reviewStored } from "./apply.js";
 import { checkbox, field, openDialog, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
 
@@ -61,8 +61,7 @@ export const keepDrift = guest => reviewEdit(
 export const undoDrift = ({ name, node }) => reviewStored(_("Undo the changes to $0", name), node);
 
 /** @param {PlacedGuest} guest */
-export function clone(guest) {
-    const { name, node } = guest;
+export function clone({ name, node }) {
     const copy = field("");
     confirmTask({
         title: _("Clone $0", name),
@@ -70,9 +69,9 @@ export function clone(guest) {
         node,
         ready: () => copy.value.trim(),
         body: () => [textInput(_("Name"), copy, _("The copy is added to the profile and started.")),
-                     _("It has the same hostname, keys and passwords. Change them afterwards."),
-                     newDiskWarning(guest)],
-        commands: () => [{ words: ["guest", "clone", "--", name, copy.value.trim()] }, APPLY_STORED],
+                     _("It has the same hostname, keys and passwords. Change them afterwards."), " ",
+                     _("It also has the same bridge and open ports.")],
+        commands: () => [{ words: ["guest", "clone", "--", name, copy.value.trim()] }, FOLLOW_UP],
     });
 }
 

@@ -32,20 +32,20 @@ const probeTable = guest => table([_("Probe"), _("Result"), _("Checked")], guest
     probe.checked !== undefined && h("span.rf-nowrap", {}, age(probe.checked)),
 ]), _("Probes run only while the guest is running."));
 
-/** @param {Status} status @param {Guest} guest @param {Snapshot} item */
-const snapshotRow = (status, guest, item) => [
+/** @param {Guest} guest @param {Snapshot} item */
+const snapshotRow = (guest, item) => [
     [item.name, subtle(item.description)],
     dateTime(item.taken),
     h("div.rf-actions", {},
-      guestButton(guest.name, _("Roll back"), async () => (await guestActions()).rollback(status, guest, item),
+      guestButton(guest.name, _("Roll back"), async () => (await guestActions()).rollback(guest, item),
                   { small: true }),
       adminButton(_("Delete"), async () => (await guestActions()).deleteSnapshot(guest, item),
                   { small: true, kind: "link" })),
 ];
 
-/** @param {Status} status @param {Guest} guest @param {Snapshot[]} snapshots */
-const snapshotTable = (status, guest, snapshots) => table(
-    [_("Name"), _("Taken"), ""], snapshots.map(item => snapshotRow(status, guest, item)).reverse(),
+/** @param {Guest} guest @param {Snapshot[]} snapshots */
+const snapshotTable = (guest, snapshots) => table(
+    [_("Name"), _("Taken"), ""], snapshots.map(item => snapshotRow(guest, item)).reverse(),
     _("This guest has no snapshots."));
 
 /** @param {Status} status @param {PlacedGuest} guest */
@@ -121,7 +121,8 @@ function toolbar(status, guest) {
                  guest.recipe === "custom" && mediaButtons(guest),
                  status.cluster && adminButton(_("Move"), async () => (await guestActions()).move(status, guest),
                                                { small: true }),
-                 ["custom", "image"].includes(guest.recipe) && editButton(_("Clone"), "clone", guest)],
+                 ["custom", "image"].includes(guest.recipe) && guest.state !== "not defined" &&
+                     editButton(_("Clone"), "clone", guest)],
         adminButton(_("Recover"), async () => (await import("../actions/recover.js")).recoverGuest(via.name, via.node),
                     { small: true }),
         editButton(_("Remove"), "remove", via, "link"));
@@ -132,6 +133,11 @@ const trialNotice = guest => guest.trial && alert(
     "info", _("A trial of $0 is running in an isolated network", guest.name),
     h("div.rf-row", { id: "trial" }, consoleButtons(guest, `${guest.name}.trial`),
       adminButton(_("Discard"), async () => (await backupActions()).discardTrial(guest), { small: true })));
+
+/** @param {Guest} guest */
+const deviceNotice = ({ name, added_devices: devices }) => devices && alert(
+    "warning", _("$0 has devices that are not in the profile", name),
+    [h("div", {}, devices), _("The next change of its hardware drops them. An added disk makes its backups fail.")]);
 
 /** @param {PlacedGuest} guest */
 const driftNotice = guest => guest.drift && alert(
@@ -144,8 +150,8 @@ const driftNotice = guest => guest.drift && alert(
 const hostCards = (status, host, guest) => [
     card("load", _("Load"), !guest.node || mayRead() ? loadCharts(guest.name, guest.node) : needsAdmin(),
          spanButtons()),
-    card("snapshots", _("Snapshots"),
-         mayRead() ? loaded(snapshotsOf(guest), list => snapshotTable(status, guest, list)) : needsAdmin(),
+    guest.state !== "not defined" && card("snapshots", _("Snapshots"),
+         mayRead() ? loaded(snapshotsOf(guest), list => snapshotTable(guest, list)) : needsAdmin(),
          guestButton(guest.name, _("Take snapshot"), async () => (await guestActions()).snapshot(guest),
                      { small: true })),
     host.backup && card("backups", _("Backups"), backupTable(status, guest),
@@ -164,7 +170,7 @@ export function view(status, name) {
         return alert("warning", _("The profile has no guest $0", name));
     const host = hostStatus(status, guest);
     return [ // the console's place among these must not change
-        h("div.rf-stack", {}, driftNotice(guest), trialNotice(guest),
+        h("div.rf-stack", {}, driftNotice(guest), deviceNotice(guest), trialNotice(guest),
           !host && store.cluster.data && alert("warning", _("The node $0 does not answer", guest.node ?? ""))),
         toolbar(status, guest),
         h("div.rf-stack", {}, consoles?.consoleCard(guest)),
