@@ -20,7 +20,6 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/drift.h"
 #include "postinstall/libvirt/libvirt.h"
-#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/placement.h"
@@ -162,13 +161,11 @@ static void add_trial(json_t *json, const struct rf_node_guest *guest)
 }
 
 /* Whether the guest follows `state: stopped`, and where it differs from its profile. */
-static void add_drift(json_t *json, const struct rf_node_guest *guest, int state)
+static void add_drift(json_t *json, const struct rf_node_guest *guest, virDomainPtr domain, int state)
 {
     if (rf_guest_stopped(guest) && state != VIR_DOMAIN_RUNNING && rf_guest_placement(guest) != RF_GUEST_LOST)
         json_object_set_new(json, "stopped", json_true());
     json_object_update_new(json, json_pack("{s:o*}", "drift", rf_guest_drift_now(guest)));
-    rf_autodomain virDomainPtr domain =
-        state == VIR_DOMAIN_NOSTATE ? NULL : rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
     rf_autojson json_t *devices = domain ? rf_added_devices_at_risk(domain) : NULL;
     rf_autofree char *added = devices ? rf_added_devices_dropped(guest, devices) : NULL;
     json_object_update_new(json, json_pack("{s:s*}", "added_devices", added));
@@ -213,7 +210,7 @@ static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr conne
     if (changed)
         json_object_set_new(json, "other_image", json_string(changed));
     add_kind(json, guest);
-    add_drift(json, guest, state);
+    add_drift(json, guest, domain, state);
     add_trial(json, guest);
     add_programs(json, guest);
     add_published(json, guest);

@@ -83,4 +83,5 @@ def rows(add: Callable[[str, str, str], None], folder: str, program: str) -> Non
         page.driver.get("about:blank")
         grow(node, FEW, MANY)
         page.switch_user(URL, USER, PASSWORD)
-        report(f"guest list with {MANY} guests / with {FEW}", [list_seconds(page, MANY) for _ in range(ROUNDS)], few, "2")
+        many = [list_seconds(page, MANY) for _ in range(ROUNDS)]
+        report(f"guest list with {MANY} guests / with {FEW}", many, few, "2")

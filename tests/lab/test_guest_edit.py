@@ -177,14 +177,11 @@ def test_a_new_guest_warns_of_kept_disks_and_open_ports_and_must_fit(node):
     richtfest(node, f"{add} settings.firmware=bios --yes")
     richtfest(node, "guest import hung /root/hung.raw /root/data")
     richtfest(node, "apply --node")
-    for waiting in ("shutdown", "reboot"):  # this guest ignores the power button
-        richtfest(node, "guest start hung")
-        command = node.spawn("richtfest", "guest", waiting, "hung")
-        wait_for(lambda: "guest " + waiting in node.path("/run/richtfest/lock").read_text(), "the node lock")
-        time.sleep(1)
-        node.run("timeout", "120", "richtfest", "guest", "shutdown", "hung", "--force")
-        command.communicate()
-        assert node.virsh("domstate", "hung") == "shut off"
+    command = node.spawn("richtfest", "guest", "reboot", "hung")  # this guest ignores the power button
+    assert "--force' cuts its power" in command.stdout.readline()
+    node.run("timeout", "120", "richtfest", "guest", "shutdown", "hung", "--force")
+    command.communicate()
+    assert node.virsh("domstate", "hung") == "shut off"
     richtfest(node, "guest remove hung --yes --accept-risks")
     assert risks(add) == {"reuses-disks"}
     richtfest(node, "guest delete hung --with-its-disk")

@@ -39,7 +39,8 @@ network:
 # The host's kernel may lack VLAN filtering.
 NIC = """
 cd /sys/devices/virtual/net; copy=$(mktemp -d)
-cp lan0/address lan0/ifindex lan0/type lan0/uevent lan0/flags $copy; mkdir $copy/device $copy/brport; echo 1 >$copy/carrier
+cp lan0/address lan0/ifindex lan0/type lan0/uevent lan0/flags $copy
+mkdir $copy/device $copy/brport; echo 1 >$copy/carrier
 chmod 755 $copy; mount --bind $copy lan0
 cd /etc/systemd/network; umask 022; mkdir -p 15-richtfest-bridge-lan.netdev.d
 printf '[Bridge]\\nVLANFiltering=\\n' >15-richtfest-bridge-lan.netdev.d/bench.conf

@@ -30,7 +30,7 @@ def session(tmp_path_factory, program):
             site, page = stack.enter_context(serving()), stack.enter_context(chromium(folder))
         except LabMissing as missing:
             pytest.skip(str(missing))
-        page.downloads = folder / "Downloads"
+        page.downloads = folder / "downloads"
         yield site, page, {command["name"]: command["options"] for command in commands}
 
 
@@ -46,6 +46,7 @@ def visit(session):
 
     yield opened
     for words in page.script("return site.calls.map(call => call.words)"):
+        words = words[3:] if words[:2] == ["cluster", "run"] else words
         known = commands[words[0] if words[0] in commands else " ".join(words[:2])]
         options = words[:words.index("--")] if "--" in words else words
         assert all(word[2:] in known for word in options if word.startswith("--")), words
@@ -81,7 +82,7 @@ def test_workers_routers_and_trials_are_named(visit):
     page.expect("main", "Trial", f"Manager of {second['name']}", f"Worker of {first['name']}", "LAN router",
                 f"Shows only {MARKUP}")
     go(page, f"guests/{first['name']}")
-    page.expect("#details", f"guest delete {first['name']}.trial --with-its-disk")
+    page.expect("#trial", "Serial console Discard")
 
 
 def test_a_healthy_node_is_shown_without_running_probes(visit):

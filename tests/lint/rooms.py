@@ -197,7 +197,7 @@ def text_rules(path, text):
     lines = text.splitlines()
     if not any(SPDX in line for line in lines[:3]):
         yield 1, f"no `{SPDX}` on top"
-    if len(lines) > FILE_LINES:
+    if len(lines) > FILE_LINES and not path.name.startswith("po."):  # Cockpit loads one catalogue per language
         yield FILE_LINES, f"{len(lines)} lines; is there a second thing in it?"
     for number, line in enumerate(lines, 1):
         if re.search(r"\bgoto\b", re.sub(r'/\*.*?\*/|//.*|"(\\.|[^"])*"', "", line)) and path.suffix in (".c", ".h"):
