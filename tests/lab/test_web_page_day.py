@@ -442,8 +442,8 @@ def test_an_operator_gets_only_one_guest(opened):
     page.expect("header", "otto: Operator")
     assert not any(page.button(label) for label in ("Access", "Profile", "Users", "Hand-over document"))
     show(page, "box")
-    page.expect("#snapshots", "This guest has no snapshots.")
-    assert page.text("#guest-actions") == ""
+    page.expect("#backups", "There are no backups yet.")
+    assert page.text("#guest-actions") == "" and not page.button("Roll back")
     show(page, "own")
     assert page.text("#guest-actions") == "Screen Serial console Reboot Shut down"
     page.click("Screen")
@@ -489,7 +489,8 @@ def test_the_profile_rebuilds_the_same_guests(opened, program):
         return [{key: guest.get(key) for key in keys} for guest in node.json("guest", "list")]
 
     node, page = opened
-    assert [error for error in page.errors() if "/richtfest/" in error] == []
+    # noVNC logs an attempt to reconnect to the trial that has just been discarded.
+    assert [error for error in page.errors() if "/richtfest/" in error and "when connecting" not in error] == []
     text, wanted, system = node.output("profile", "show"), hardware(node), node.path("/root/disk.raw").read_bytes()
     node.close()
     node.close = lambda: None  # its network names are needed
