@@ -15,7 +15,7 @@ from richtfest_lab.nodes.container_node import ADDRESS, POOL, in_network
 from richtfest_lab.page.browser import Page, chromium
 from richtfest_lab.page.container import PASSWORD, USER, PageNode, page_node
 
-ROUNDS, MIB, UPLOAD_MIB, FEW, MANY = 3, 1 << 20, 1024, 5, 50
+ROUNDS, MIB, UPLOAD_MIB, FEW, MANY = 3, 1 << 20, 128, 5, 50
 URL = f"https://{ADDRESS}:9090/"
 GUEST = ("  - {name: g%d, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, "
          "settings: {health: running, firmware: bios, drivers: virtio}}\n")
@@ -78,8 +78,12 @@ def rows(add: Callable[[str, str, str], None], folder: str, program: str) -> Non
         page.enter()
         few = [list_seconds(page, FEW) for _ in range(ROUNDS)]
         page.click("g0")
-        times = [(upload_seconds(page, iso), scp_seconds(node, iso)) for _ in range(ROUNDS)]
-        report("upload of 1 GiB / scp", [pair[0] for pair in times], [pair[1] for pair in times], "1.5")
+        shaping = ["tc", "qdisc", "replace", "dev", "uplink", "root"]
+        for link, queue in (("100 Mbit/s", "tbf rate 100mbit burst 64k latency 50ms"), ("no limit", "pfifo")):
+            subprocess.run([*shaping, *queue.split()], check=True)
+            times = [(upload_seconds(page, iso), scp_seconds(node, iso)) for _ in range(ROUNDS)]
+            report(f"upload of {UPLOAD_MIB} MiB / scp, {link}", [pair[0] for pair in times],
+                   [pair[1] for pair in times], "1.5")
         page.driver.get("about:blank")
         grow(node, FEW, MANY)
         page.switch_user(URL, USER, PASSWORD)
