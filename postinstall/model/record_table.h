@@ -148,6 +148,7 @@ RECORD(RF_LOCK_BUNDLE, BOOT "cluster-*.lock", 0, 0, ORDERED_LOCK, "The cluster's
 
 RECORD(RF_LOCK_CLAIMS, BOOT "guest/*.lock", 0, 0, LOCK, "Held while a claim is taken")
 RECORD(RF_LOCK_WANTED, BOOT "guest/*.*.wanted", 0, 0, LOCK, "Held while an operation waits for its claim")
+RECORD(RF_LOCK_POWER_OFF, BOOT "power-off.*.lock", 0, 0, LOCK, "Held while `guest shutdown --force` waits or runs")
 RECORD(RF_LOCK_SURVEY, BOOT "backup-survey.lock", 0, 0, LOCK, "The repository's findings")
 RECORD(RF_LOCK_REVOCATIONS, BOOT "revocations.lock", 0, 0, LOCK, "The list of disabled users")
 RECORD(RF_LOCK_MESH, BOOT "mesh.lock", 0, 0, LOCK, "The cluster's network")

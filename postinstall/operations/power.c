@@ -14,14 +14,13 @@
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
-#include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
 
-enum { SHUTDOWN_SECONDS = 300, HUNG_SECONDS = 20, PING_SECONDS = 5, RETRY_SECONDS = 2 };
+enum { SHUTDOWN_SECONDS = 300, HUNG_SECONDS = 20, BUTTON_SECONDS = 10, PING_SECONDS = 5, RETRY_SECONDS = 2 };
 
 static bool highly_available(const struct rf_node_guest *guest)
 {
@@ -108,20 +107,35 @@ static int refuse_paused(const struct rf_node_guest *guest, rf_error **err)
     return rf_fail(err, RF_FAILED, "%s is paused; resume it first with 'sudo richtfest guest start %s'", name, name);
 }
 
+int rf_guest_announce_cut(const rf_node_model *model, const char *name, struct rf_lock *ret_lock, rf_error **err)
+{
+    return rf_record_lock(rf_record(model->root, RF_LOCK_POWER_OFF, name), "richtfest guest shutdown --force", ret_lock,
+                          err);
+}
+
+static bool cut_announced(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_record_path(rf_guest_record(guest, RF_LOCK_POWER_OFF)), *holder = rf_lock_holder(path);
+    return holder;
+}
+
 static int power_off(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    int off = rf_domain_shut_down(guest->node->libvirt, name, HUNG_SECONDS, err);
-    if (off == 0) {
-        fprintf(stderr, "richtfest: waiting up to %d s for %s; 'richtfest guest shutdown %s --force' cuts its power\n",
-                SHUTDOWN_SECONDS, name, name);
-        off = rf_domain_shut_down(guest->node->libvirt, name, SHUTDOWN_SECONDS - HUNG_SECONDS, err);
+    for (unsigned waited = 0; waited < SHUTDOWN_SECONDS; waited += BUTTON_SECONDS) {
+        if (waited == HUNG_SECONDS)
+            fprintf(stderr,
+                    "richtfest: waiting up to %d s for %s; 'richtfest guest shutdown %s --force' cuts its power\n",
+                    SHUTDOWN_SECONDS, name, name);
+        const int off = rf_domain_shut_down(guest->node->libvirt, name, BUTTON_SECONDS, err);
+        if (off)
+            return off < 0 ? -1 : 0;
+        if (cut_announced(guest))
+            return rf_fail(err, RF_FAILED, "%s has not shut down, and another command is cutting its power", name);
     }
-    if (off == 0)
-        return rf_fail(err, RF_FAILED,
-                       "%s is still running after %d s; 'richtfest guest shutdown %s --force' cuts its power", name,
-                       SHUTDOWN_SECONDS, name);
-    return off < 0 ? -1 : 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s is still running after %d s; 'richtfest guest shutdown %s --force' cuts its power", name,
+                   SHUTDOWN_SECONDS, name);
 }
 
 int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
@@ -162,14 +176,6 @@ int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *gues
                              : rf_agent_ping(agent, PING_SECONDS, NULL) == 0            ? SHUTDOWN_SECONDS
                                                                                         : HUNG_SECONDS;
     return power_off_within(env, guest, seconds, err);
-}
-
-int rf_guest_end_waiting(const struct rf_node_guest *guest, rf_error **err)
-{
-    const char *name = guest->asked->name;
-    rf_autofree char *shutdown = rf_claim_holder(guest->node, name, RF_OP_SHUTDOWN),
-                     *restart = highly_available(guest) ? NULL : rf_claim_holder(guest->node, name, RF_OP_START);
-    return shutdown || restart ? rf_domain_kill(guest->node->libvirt, name, err) : 0;
 }
 
 int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)

@@ -3,6 +3,7 @@
  * claim. */
 #pragma once
 
+#include "base/core/lock.h"
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 
@@ -26,5 +27,5 @@ int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *gues
 /* Shuts down a guest with `state: stopped`. Argument: rf_node_guest. */
 extern const struct rf_step_ops rf_step_stop;
 
-/* Cuts the power, without a claim, if a shutdown or reboot holds the claim and may be waiting for the guest. */
-int rf_guest_end_waiting(const struct rf_node_guest *guest, rf_error **err);
+/* While the lock is held, a shutdown or reboot of this guest stops waiting and fails, which frees its locks. */
+int rf_guest_announce_cut(const rf_node_model *model, const char *name, struct rf_lock *ret_lock, rf_error **err);

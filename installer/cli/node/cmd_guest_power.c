@@ -3,7 +3,6 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/frame.h"
-#include "postinstall/model/placement.h"
 #include "postinstall/operations/power.h"
 
 #include <string.h>
@@ -23,15 +22,14 @@ static int check_shutdown(struct rf_call *call)
     return 0;
 }
 
-/* Whatever waits for a hung guest holds the node lock. Only a change of Pacemaker's configuration needs that. */
-static int claim_by_force(struct rf_call *call, const char *name, rf_error **err)
+/* A command that waits for a hung guest holds the node lock and the claim. */
+static int claim_by_force(struct rf_call *call, const char *name, struct rf_lock *ret_notice, rf_error **err)
 {
-    const struct rf_node_guest *guest = rf_node_guest_named(call->node.model, name);
-    const bool ha = guest && rf_guest_placement(guest) == RF_GUEST_HA;
-    if (guest && rf_guest_end_waiting(guest, err) < 0)
+    if (rf_node_guest_named(call->node.model, name) &&
+        rf_guest_announce_cut(call->node.model, name, ret_notice, err) < 0)
         return -1;
     rf_on_node_close(&call->node);
-    return (ha ? rf_on_node_claim : rf_on_node_claim_reading)(&call->node, name, RF_OP_SHUTDOWN, err);
+    return rf_on_node_claim(&call->node, name, RF_OP_SHUTDOWN, err);
 }
 
 static int perform(struct rf_call *call, rf_error **err)
@@ -39,7 +37,8 @@ static int perform(struct rf_call *call, rf_error **err)
     const struct action *action = call->command->variant;
     const char *name = call->words[0], *verb = strchr(call->command->name, ' ') + 1;
     const bool force = ((const struct options *)call->options)->force;
-    if (force && claim_by_force(call, name, err) < 0)
+    rf_autolock struct rf_lock notice = {0};
+    if (force && claim_by_force(call, name, &notice, err) < 0)
         return -1;
     if (!rf_node_guest_named(call->node.model, name) && strstr(name, RF_TRIAL_SUFFIX))
         return rf_fail(err, RF_FAILED, "a trial copy can only be deleted; reboot it from inside");
@@ -79,11 +78,9 @@ const struct rf_subcommand rf_cmd_guest_shutdown = {
     .summary = "shut a guest down and wait until it is off",
     .help = "Waits up to five minutes. 'richtfest guest start' or 'richtfest apply --node' starts the guest again.\n"
             "A highly available guest stays off until then, even if its node fails or reboots.\n"
+            "--force ends a shutdown or reboot that is waiting, unless the guest is highly available.\n"
             "To keep a guest off, run 'richtfest guest set GUEST state=stopped'.\n",
-    RF_OPTIONS(RF_FLAG(force, "force",
-                       "cut the power, also during a shutdown or reboot; unsaved data in the guest is lost",
-                       .staff = true),
-               JSON_RESULT),
+    RF_OPTIONS(RF_FLAG(force, "force", "cut the power; unsaved data in the guest is lost", .staff = true), JSON_RESULT),
     POWER_CHANGE(RF_OP_SHUTDOWN, rf_guest_shut_down, "is shut down"),
     .check = check_shutdown,
     .staff = RF_STAFF_GUEST,
