@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/drift.h"
+#include "postinstall/model/cluster.h"
 #include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 #include "profiles/diff.h"
@@ -250,10 +251,12 @@ static void add_resets(json_t *changes, const struct rf_node_guest *guest, const
 /* A removed guest keeps its records until its disks are deleted. */
 static void warn_of_reuse(json_t *changes, const rf_profile *before, const rf_profile *after)
 {
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", NULL);
     for (size_t i = 0; i < after->guests_count; i++) {
         const char *name = after->guests[i].name;
         rf_autofree char *key = rf_format("guests[%s].name", name);
-        if (!rf_profile_guest(before, name) && rf_record_exists(rf_record("", RF_REC_SETTLED, name)))
+        if (!rf_profile_guest(before, name) &&
+            (rf_record_exists(rf_record("", RF_REC_SETTLED, name)) || rf_cluster_entry(cluster, name).recorded))
             json_object_set_new(rf_json_find(changes, "key", key), "risk", json_string("reuses-disks"));
     }
 }

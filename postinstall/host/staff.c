@@ -173,10 +173,14 @@ int rf_staff_merge_passwords(rf_runner *runner, const char *root, const json_t *
     json_object_foreach((json_t *)records, name, record)
     {
         const json_int_t known = rf_json_integer(json_object_get(own, name), "version", 0);
-        if (!is_staff(uid_of(root, name)) || rf_json_integer(record, "version", 0) <= known)
+        if (!is_staff(uid_of(root, name)))
             continue;
-        if (rf_record_save(rf_record(root, RF_REC_STAFF_PASSWORD, name), record, err) < 0 ||
-            install_hash(runner, root, name, err) < 0)
+        if (rf_json_integer(record, "version", 0) > known &&
+            rf_record_save(rf_record(root, RF_REC_STAFF_PASSWORD, name), record, err) < 0)
+            return -1;
+        if (has_wanted_hash(root, name))
+            continue;
+        if (install_hash(runner, root, name, err) < 0)
             return -1;
         end_sessions(runner, root, name);
     }

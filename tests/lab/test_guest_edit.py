@@ -161,6 +161,9 @@ def test_any_member_stops_and_starts_a_guest(program, tmp_path):
         assert "2GiB" in stored(n2) and steps_left(n1) == []
         richtfest(n2, "guest add new --recipe custom --yes")
         assert "node: n2" in stored(n2)
+        richtfest(n1, "guest remove box --yes --accept-risks")
+        richtfest(n2, "cluster sync")
+        assert "kept disks of a removed guest" in richtfest(n2, "guest add box --recipe custom --dry-run")
 
 
 @pytest.mark.core
@@ -180,7 +183,7 @@ def test_a_new_guest_warns_of_kept_disks_and_open_ports_and_must_fit(node):
     command = node.spawn("richtfest", "guest", "reboot", "hung")  # this guest ignores the power button
     assert "--force' cuts its power" in command.stdout.readline()
     node.run("timeout", "120", "richtfest", "guest", "shutdown", "hung", "--force")
-    command.communicate()
+    assert "another command is cutting its power" in command.communicate()[0]
     assert node.virsh("domstate", "hung") == "shut off"
     richtfest(node, "guest remove hung --yes --accept-risks")
     assert risks(add) == {"reuses-disks"}

@@ -310,7 +310,7 @@ def test_a_live_restore_is_offered_and_shows_its_progress(visit):
     page.click("Start at once, and fetch the data in the background")
     page.click("Restore")
     page.finish()
-    assert changes(page)[1:] == [f"backup restore --json --at {'4f2a91c8' * 8} --live -- crm"]
+    assert changes(page)[1:] == [f"backup restore --json --at {'4f2a91c8' * 8} --live --unattended -- crm"]
 
 
 def test_a_profile_is_checked_planned_and_applied(visit):

@@ -29,7 +29,7 @@
 #include <time.h>
 
 struct options {
-    bool trial, live, accept_loss, discard_newer;
+    bool trial, live, accept_loss, discard_newer, unattended;
     const char *at, *output, *disk, *pool, *find;
     size_t index; /* of that disk */
 };
@@ -127,12 +127,14 @@ static int work_restore(struct rf_backup *backup, const struct rf_node_guest *gu
 static int start_restored(struct rf_backup_command *command, int mounts, rf_error **err)
 {
     struct rf_call *call = command->call;
+    const char *unattended = ((const struct options *)call->options)->unattended ? "--unattended" : NULL;
     rf_backup_command_end(command, "starting the guest; its data keeps arriving in the background");
     rf_backup_command_close(command);
     rf_call_deliver(call);
     rf_on_node_close(&call->node);
     if (unshare(CLONE_FS) == 0 && setns(mounts, CLONE_NEWNS) == 0)
-        execv("/proc/self/exe", (char *const *)RF_ARGV("richtfest", "apply", "--node", call->json ? "--json" : NULL));
+        execv("/proc/self/exe",
+              (char *const *)RF_ARGV("richtfest", "apply", "--node", call->json ? "--json" : NULL, unattended));
     return rf_fail_errno(err, RF_FAILED, errno, "cannot run 'richtfest apply --node'");
 }
 
@@ -167,6 +169,8 @@ static int check_restore(struct rf_call *call)
     const struct options *options = call->options;
     if (options->accept_loss && (options->live || options->at))
         return rf_usage(call, "--accept-data-loss concerns the running restore, and takes neither --live nor --at");
+    if (options->unattended && !(options->live && call->json))
+        return rf_usage(call, "--unattended requires --live and --json");
     if (options->trial && (options->live || options->accept_loss || options->pool || options->discard_newer))
         return rf_usage(call, "--trial leaves the guest alone, and takes only --at");
     return 0;
@@ -354,6 +358,8 @@ const struct rf_subcommand rf_cmd_backup_restore = {
     RF_OPTIONS(AT_OPTION,
                RF_FLAG(live, "live", "start the guest at once, and fetch its data in the background",
                        .effects = RF_CHANGES_POWER | RF_CHANGES_NODE),
+               RF_FLAG(unattended, "unattended",
+                       "with --live and --json, apply as a service does, which leaves other guests alone"),
                RF_TEXT(pool, "pool", "POOL", "restore all disks to this pool"),
                RF_FLAG(trial, "trial", "start the backup as GUEST.trial in an isolated network, beside the guest",
                        .effects = RF_READS_GUEST),

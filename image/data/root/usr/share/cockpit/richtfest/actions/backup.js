@@ -52,8 +52,8 @@ export function restore({ name, state, node }, backup) {
             checkbox(_("Start at once, and fetch the data in the background"), live),
         ],
         commands: () => [...state === "not defined" ? [] : [{ words: ["guest", "shutdown", "--json", "--", name] }],
-                         { words: ["backup", "restore", "--json", "--at", backup.id, ...live.value ? ["--live"] : [],
-                                   "--", name] },
+                         { words: ["backup", "restore", "--json", "--at", backup.id,
+                                   ...live.value ? ["--live", "--unattended"] : [], "--", name] },
                          ...live.value ? [] : [FOLLOW_UP]],
         hint: _("If the guest is off now, apply the profile to start it."),
     });
