@@ -34,6 +34,7 @@ def answer(node, line):
     done = node.run("richtfest", *line.split(), check=False)
     errors = re.findall(r"(?:error: |\[FAILED\] )(.*)", done.stdout)
     message = re.sub(r"\bn\d\b", "NODE", errors[0]) if done.returncode and errors else ""
+    message = re.sub(r" \((\d+ min )?[\d.]+ s\)$", "", message)  # a step's time is printed only above 50 ms
     message = re.sub(r"\d{4}-\d\d-\d\d \d\d:\d\d[\d:]*|(?<=backup )\b[0-9a-f]{8}\b|\([\d.]+ \w+[\w ]*\)", "…", message)
     message = re.sub(r"\S+ has an older snapshot", "… has an older snapshot", message)
     return f"{line}: {done.returncode} {message}".rstrip()
