@@ -172,10 +172,11 @@ static int power_off_within(struct rf_step_env *env, const struct rf_node_guest 
 int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
-    const unsigned seconds = rf_domain_paused(guest->node->libvirt, guest->asked->name) ? 0
-                             : rf_agent_ping(agent, PING_SECONDS, NULL) == 0            ? SHUTDOWN_SECONDS
-                                                                                        : HUNG_SECONDS;
-    return power_off_within(env, guest, seconds, err);
+    if (!rf_domain_paused(guest->node->libvirt, guest->asked->name))
+        return power_off_within(env, guest,
+                                rf_agent_ping(agent, PING_SECONDS, NULL) == 0 ? SHUTDOWN_SECONDS : HUNG_SECONDS, err);
+    rf_step_note(env, "%s is paused; cutting its power", guest->asked->name);
+    return power_off_within(env, guest, 0, err);
 }
 
 int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
