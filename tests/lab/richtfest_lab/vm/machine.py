@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A machine at work: started, watched, pulled at, and gone at the end."""
 
+import contextlib
 import os
 import shutil
 import signal
@@ -44,7 +45,12 @@ def prepare(spec, folder):
 
 def launch(spec, folder, outlive=False):
     """Starts the machine's QEMU in that folder."""
-    return launch_command(command_line.arguments(spec), folder, outlive)
+    process = launch_command(command_line.arguments(spec), folder, outlive)
+    # The scheduler shares the CPU among sessions, and each service of a container has one. An emulated boot beside
+    # them would run into systemd's timeouts. Only root may raise a session's share.
+    with contextlib.suppress(OSError), open(f"/proc/{process.pid}/autogroup", "w") as share:
+        share.write("-4")
+    return process
 
 
 def launch_command(command, folder, outlive=False):
