@@ -17,16 +17,6 @@
 
 enum { START_SECONDS = 300 };
 
-static int power_off(rf_libvirt *libvirt, const char *name, unsigned seconds, rf_error **err)
-{
-    const int off = rf_domain_shut_down(libvirt, name, seconds, err);
-    if (off == 0)
-        return rf_fail(err, RF_FAILED,
-                       "%s is still running after %u s; 'richtfest guest shutdown %s --force' cuts its power", name,
-                       seconds, name);
-    return off < 0 ? -1 : 0;
-}
-
 static int find_hosted(struct rf_ha *ha, const char *name, struct rf_replica *ret_replica, rf_error **err)
 {
     if (rf_ha_find(ha, name, ret_replica, err) < 0)
@@ -42,7 +32,7 @@ int rf_ha_stop(struct rf_ha *ha, const char *name, json_t *change, unsigned seco
     rf_autojson json_t *patch = json_pack("{s:o}", "ha", change);
     rf_autolock struct rf_lock hold = {0};
     struct rf_replica replica;
-    if (rf_agent_hold(name, &hold, err) < 0 || power_off(ha->model->libvirt, name, seconds, err) < 0 ||
+    if (rf_agent_hold(name, &hold, err) < 0 || rf_off_shut_down(ha->model, name, seconds, err) < 0 ||
         rf_ha_find(ha, name, &replica, err) < 0)
         return -1;
     if (rf_ha_update_guest(ha->cluster, ha->env->runner, &replica, json_incref(patch), true, err) < 0)
@@ -142,7 +132,7 @@ int rf_ha_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, uns
     rf_autolock struct rf_lock hold = {0};
     struct rf_replica replica;
     if (find_ready(&ha, name, &replica, err) < 0 || rf_agent_hold(name, &hold, err) < 0 ||
-        power_off(guest->node->libvirt, name, seconds, err) < 0 ||
+        rf_off_shut_down(guest->node, name, seconds, err) < 0 ||
         rf_agent_start(env->runner, name, replica.minor, err) < 0)
         return -1;
     return await_boot(guest, err);

@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/record.h"
 
 #include <string.h>
@@ -89,4 +90,36 @@ bool rf_off_was_shut_down(const struct rf_node_guest *guest)
     const char *words;
     rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
     return domain && rf_off_why(domain, &words) == RF_OFF_SHUT;
+}
+
+int rf_off_announce_cut(const rf_node_model *model, const char *name, struct rf_lock *ret_lock, rf_error **err)
+{
+    return rf_record_lock(rf_record(model->root, RF_LOCK_POWER_OFF, name), "richtfest guest shutdown --force", ret_lock,
+                          err);
+}
+
+static bool cut_announced(const rf_node_model *model, const char *name)
+{
+    rf_autofree char *path = rf_record_path(rf_record(model->root, RF_LOCK_POWER_OFF, name));
+    rf_autofree char *holder = rf_lock_holder(path);
+    return holder;
+}
+
+int rf_off_shut_down(const rf_node_model *model, const char *name, unsigned seconds, rf_error **err)
+{
+    enum { BUTTON_SECONDS = 10, HUNG_SECONDS = 20 };
+    for (unsigned waited = 0; waited < seconds; waited += BUTTON_SECONDS) {
+        if (waited == HUNG_SECONDS)
+            fprintf(stderr,
+                    "richtfest: waiting up to %u s for %s; 'richtfest guest shutdown %s --force' cuts its power\n",
+                    seconds, name, name);
+        const int off = rf_domain_shut_down(model->libvirt, name, BUTTON_SECONDS, err);
+        if (off)
+            return off < 0 ? -1 : 0;
+        if (cut_announced(model, name))
+            return rf_fail(err, RF_FAILED, "%s has not shut down, and another command is cutting its power", name);
+    }
+    return rf_fail(err, RF_FAILED,
+                   "%s is still running after %u s; 'richtfest guest shutdown %s --force' cuts its power", name,
+                   seconds, name);
 }

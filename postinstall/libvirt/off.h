@@ -2,6 +2,7 @@
 /* Why a domain does not run. libvirt knows it as long as its daemon runs. */
 #pragma once
 
+#include "base/core/lock.h"
 #include "base/run/step.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
@@ -31,3 +32,9 @@ int rf_retire_outlast(struct rf_step_env *env, const struct rf_node_guest *guest
 
 /* It runs for the profile: who shuts it down from now on is a person. */
 void rf_retire_forget(const struct rf_node_guest *guest);
+
+/* Presses the power button until the guest is off. Fails after `seconds`, or once a cut is announced. */
+int rf_off_shut_down(const rf_node_model *model, const char *name, unsigned seconds, rf_error **err);
+
+/* While the lock is held, a shutdown or reboot of this guest stops waiting and fails, which frees its locks. */
+int rf_off_announce_cut(const rf_node_model *model, const char *name, struct rf_lock *ret_lock, rf_error **err);

@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
@@ -20,7 +21,7 @@
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
 
-enum { SHUTDOWN_SECONDS = 300, HUNG_SECONDS = 20, BUTTON_SECONDS = 10, PING_SECONDS = 5, RETRY_SECONDS = 2 };
+enum { SHUTDOWN_SECONDS = 300, HUNG_SECONDS = 20, PING_SECONDS = 5, RETRY_SECONDS = 2 };
 
 static bool highly_available(const struct rf_node_guest *guest)
 {
@@ -107,37 +108,6 @@ static int refuse_paused(const struct rf_node_guest *guest, rf_error **err)
     return rf_fail(err, RF_FAILED, "%s is paused; resume it first with 'sudo richtfest guest start %s'", name, name);
 }
 
-int rf_guest_announce_cut(const rf_node_model *model, const char *name, struct rf_lock *ret_lock, rf_error **err)
-{
-    return rf_record_lock(rf_record(model->root, RF_LOCK_POWER_OFF, name), "richtfest guest shutdown --force", ret_lock,
-                          err);
-}
-
-static bool cut_announced(const struct rf_node_guest *guest)
-{
-    rf_autofree char *path = rf_record_path(rf_guest_record(guest, RF_LOCK_POWER_OFF)), *holder = rf_lock_holder(path);
-    return holder;
-}
-
-static int power_off(const struct rf_node_guest *guest, rf_error **err)
-{
-    const char *name = guest->asked->name;
-    for (unsigned waited = 0; waited < SHUTDOWN_SECONDS; waited += BUTTON_SECONDS) {
-        if (waited == HUNG_SECONDS)
-            fprintf(stderr,
-                    "richtfest: waiting up to %d s for %s; 'richtfest guest shutdown %s --force' cuts its power\n",
-                    SHUTDOWN_SECONDS, name, name);
-        const int off = rf_domain_shut_down(guest->node->libvirt, name, BUTTON_SECONDS, err);
-        if (off)
-            return off < 0 ? -1 : 0;
-        if (cut_announced(guest))
-            return rf_fail(err, RF_FAILED, "%s has not shut down, and another command is cutting its power", name);
-    }
-    return rf_fail(err, RF_FAILED,
-                   "%s is still running after %d s; 'richtfest guest shutdown %s --force' cuts its power", name,
-                   SHUTDOWN_SECONDS, name);
-}
-
 int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
@@ -148,7 +118,7 @@ int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *gues
     if (rf_domain_suspended(guest->node->libvirt, name))
         return rf_fail(err, RF_FAILED, "%s is suspended to disk; resume it first with 'sudo richtfest guest start %s'",
                        name, name);
-    return refuse_paused(guest, err) < 0 ? -1 : power_off(guest, err);
+    return refuse_paused(guest, err) < 0 ? -1 : rf_off_shut_down(guest->node, name, SHUTDOWN_SECONDS, err);
 }
 
 static int power_off_within(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds,
@@ -226,7 +196,7 @@ int rf_guest_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, 
         return -1;
     if (highly_available(guest))
         return rf_ha_reboot(env, guest, SHUTDOWN_SECONDS, err) < 0 ? -1 : catch_up(env, guest, err);
-    if (power_off(guest, err) < 0)
+    if (rf_off_shut_down(guest->node, name, SHUTDOWN_SECONDS, err) < 0)
         return -1;
     return boot(env, guest, err) < 0 ? rf_wrap(err, "%s is now off", name) : catch_up(env, guest, err);
 }

@@ -26,6 +26,3 @@ int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *gues
 
 /* Shuts down a guest with `state: stopped`. Argument: rf_node_guest. */
 extern const struct rf_step_ops rf_step_stop;
-
-/* While the lock is held, a shutdown or reboot of this guest stops waiting and fails, which frees its locks. */
-int rf_guest_announce_cut(const rf_node_model *model, const char *name, struct rf_lock *ret_lock, rf_error **err);

@@ -3,6 +3,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/frame.h"
+#include "postinstall/libvirt/off.h"
 #include "postinstall/operations/power.h"
 
 #include <string.h>
@@ -25,8 +26,7 @@ static int check_shutdown(struct rf_call *call)
 /* A command that waits for a hung guest holds the node lock and the claim. */
 static int claim_by_force(struct rf_call *call, const char *name, struct rf_lock *ret_notice, rf_error **err)
 {
-    if (rf_node_guest_named(call->node.model, name) &&
-        rf_guest_announce_cut(call->node.model, name, ret_notice, err) < 0)
+    if (rf_node_guest_named(call->node.model, name) && rf_off_announce_cut(call->node.model, name, ret_notice, err) < 0)
         return -1;
     rf_on_node_close(&call->node);
     return rf_on_node_claim(&call->node, name, RF_OP_SHUTDOWN, err);
@@ -78,7 +78,7 @@ const struct rf_subcommand rf_cmd_guest_shutdown = {
     .summary = "shut a guest down and wait until it is off",
     .help = "Waits up to five minutes. 'richtfest guest start' or 'richtfest apply --node' starts the guest again.\n"
             "A highly available guest stays off until then, even if its node fails or reboots.\n"
-            "--force ends a shutdown or reboot that is waiting, unless the guest is highly available.\n"
+            "--force ends a shutdown or reboot that is waiting.\n"
             "To keep a guest off, run 'richtfest guest set GUEST state=stopped'.\n",
     RF_OPTIONS(RF_FLAG(force, "force", "cut the power; unsaved data in the guest is lost", .staff = true), JSON_RESULT),
     POWER_CHANGE(RF_OP_SHUTDOWN, rf_guest_shut_down, "is shut down"),
