@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest clone: takes the claims for the parts of postinstall/operations/clone.h. */
 #include "base/core/paths.h"
+#include "installer/cli/edit/edit_command.h"
 #include "installer/cli/frame.h"
 #include "installer/engine/stored.h"
 #include "postinstall/model/directories.h"
@@ -8,6 +9,7 @@
 #include "postinstall/operations/trial.h"
 
 struct options {
+    struct rf_edit_options edit;
     bool trial;
 };
 
@@ -63,29 +65,55 @@ static int start_trial(rf_runner *runner, const struct rf_node_guest *seen, rf_e
 static int check(struct rf_call *call)
 {
     const struct options *options = call->options;
+    if (call->json && !options->edit.dry_run)
+        return rf_usage(call, "--json requires --dry-run");
+    if (options->trial && options->edit.dry_run)
+        return rf_usage(call, "--trial excludes --dry-run");
     return call->count == (options->trial ? 1 : 2) ? 0 : rf_wrong_words(call);
 }
 
 /* The copy leaves out what only one guest may have, and starts without HA or replication. */
-static int add_entry(struct rf_call *call, const struct rf_node_guest *source, const char *name, rf_error **err)
+static int make_entry(struct rf_call *call, const rf_profile *profile, struct rf_edits *edits, rf_error **err)
 {
     static const char *const omitted[] = {"address",   "mac",  "lan.address", "lan.gateway",   "lan.router",   "ha",
                                           "replicate", "node", "state",       "settings.uuid", "settings.host"};
-    const rf_profile *profile = source->node->profile;
-    rf_autoedits struct rf_edits edits = {0};
-    rf_autofree char *path = rf_format("guests[%s]", source->asked->name);
+    const char *name = call->words[1];
+    if (rf_profile_guest(profile, name))
+        return 0;
+    rf_autofree char *path = rf_format("guests[%s]", call->words[0]);
+    const rf_node *original = rf_node_find(profile->document, path);
+    if (!original)
+        return rf_fail(err, RF_BAD_MACHINE, "the profile has no guest '%s'", call->words[0]);
     rf_autonode rf_node *entry = rf_alloc(sizeof(*entry));
-    rf_node_assign(entry, rf_node_find(profile->document, path));
+    rf_node_assign(entry, original);
     rf_node_assign((rf_node *)rf_node_child(entry, "name"), &(rf_node){.text = (char *)name, .plain = true});
-    rf_edits_add(&edits, RF_EDIT_APPEND, "guests", entry);
+    rf_edits_add(edits, RF_EDIT_APPEND, "guests", entry);
     for (size_t i = 0; i < RF_COUNT(omitted); i++) {
         rf_autofree char *key = rf_format("guests[%zu].%s", profile->guests_count, omitted[i]);
-        rf_edits_add(&edits, RF_EDIT_UNSET, key, NULL);
+        rf_edits_add(edits, RF_EDIT_UNSET, key, NULL);
     }
     rf_autofree char *home = rf_format("guests[%zu].node", profile->guests_count);
     if (profile->cluster.id)
-        rf_edits_add(&edits, RF_EDIT_SET, home, &(rf_node){.text = profile->node.id, .plain = true});
-    return rf_stored_edit(rf_call_env(call), &edits, err) < 0 ? rf_wrap(err, "cannot add %s to the profile", name) : 0;
+        rf_edits_add(edits, RF_EDIT_SET, home, &(rf_node){.text = profile->node.id, .plain = true});
+    return 0;
+}
+
+static int add_entry(struct rf_call *call, const rf_profile *profile, rf_error **err)
+{
+    rf_autoedits struct rf_edits edits = {0};
+    if (make_entry(call, profile, &edits, err) < 0 || rf_stored_edit(rf_call_env(call), &edits, err) < 0)
+        return rf_wrap(err, "cannot add %s to the profile", call->words[1]);
+    return 0;
+}
+
+static int preview(struct rf_call *call, rf_error **err)
+{
+    const rf_node_model *model = call->node.model;
+    const struct rf_node_guest *source = rf_find_guest(model, call->words[0], RF_HINT_LIST, err);
+    const struct rf_node_guest *copy = rf_node_guest_named(model, call->words[1]);
+    if (!source || (copy ? rf_clone_check(source, copy, err) : rf_clone_check_new(source, call->words[1], err)) < 0)
+        return -1;
+    return rf_edit_run(call, make_entry, NULL, err);
 }
 
 static int add_if_missing(struct rf_call *call, rf_error **err)
@@ -97,7 +125,7 @@ static int add_if_missing(struct rf_call *call, rf_error **err)
     if (rf_on_node_open_alone(&node, "richtfest guest clone", err) < 0)
         return -1;
     const struct rf_node_guest *source = rf_find_guest(node.model, from, RF_HINT_LIST, err);
-    if (!source || rf_clone_check_new(source, to, err) < 0 || add_entry(call, source, to, err) < 0)
+    if (!source || rf_clone_check_new(source, to, err) < 0 || add_entry(call, source->node->profile, err) < 0)
         return -1;
     rf_on_node_close(&call->node);
     return rf_on_node_open(&call->node, err);
@@ -108,6 +136,8 @@ static int run(struct rf_call *call, rf_error **err)
     const char *from = call->words[0], *to = call->words[1];
     rf_runner *runner = rf_call_runner(call);
     rf_autolock struct rf_lock lock = {0};
+    if (((const struct options *)call->options)->edit.dry_run)
+        return preview(call, err);
     if (add_if_missing(call, err) < 0)
         return -1;
     const struct rf_node_guest *source = rf_find_guest(call->node.model, from, RF_HINT_ADD, err);
@@ -119,13 +149,16 @@ static int run(struct rf_call *call, rf_error **err)
 }
 
 const struct rf_subcommand rf_cmd_guest_clone = {
-    RF_COMMAND("guest clone", "GUEST (NEW | --trial)", run),
+    RF_COMMAND("guest clone", "GUEST (NEW [--dry-run [--json]] | --trial)", run),
     .summary = "copy a guest, for good or for an isolated trial",
     .help =
         "GUEST has the recipe 'custom' or 'image'. NEW is added to the profile, unless it is there without a disk.\n"
         "A trial includes a copy of the domain controller, and reaches nothing else.\n"
         "Snapshots and TPM state are not copied.\n",
-    RF_OPTIONS(RF_FLAG(trial, "trial", "start an isolated, temporary copy of any guest instead")),
+    RF_OPTIONS(RF_FLAG(trial, "trial", "start an isolated, temporary copy of any guest instead"),
+               RF_OPTION_FLAG(struct rf_edit_options, dry_run, "dry-run", "only show how the profile would change",
+                              .query = true, .effects = RF_READS_NODE | RF_REVEALS_SECRETS),
+               RF_OPTION_JSON("with --dry-run, print the plan as JSON")),
     .words = {1, 2, "expected a guest, and either a new guest or --trial"},
     .check = check,
     .access = RF_ACCESS_OPEN,

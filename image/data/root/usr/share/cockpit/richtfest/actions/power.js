@@ -5,7 +5,7 @@ import { h } from "../lib/dom.js";
 import { _ } from "../lib/format.js";
 import { checkNow, store } from "../lib/store.js";
 import { alert, button } from "../lib/widgets.js";
-import { FOLLOW_UP, reviewEdit, reviewStored } from "./apply.js";
+import { reviewClone, reviewEdit, reviewStored } from "./apply.js";
 import { checkbox, field, openDialog, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
 
@@ -63,16 +63,15 @@ export const undoDrift = ({ name, node }) => reviewStored(_("Undo the changes to
 /** @param {PlacedGuest} guest */
 export function clone({ name, node }) {
     const copy = field("");
-    confirmTask({
+    const ask = () => openDialog(close => ({
         title: _("Clone $0", name),
-        label: _("Clone"),
-        node,
-        ready: () => copy.value.trim(),
-        body: () => [textInput(_("Name"), copy, _("The copy is added to the profile and started.")),
-                     _("It has the same hostname, keys and passwords. Change them afterwards."), " ",
-                     _("It also has the same bridge and open ports.")],
-        commands: () => [{ words: ["guest", "clone", "--", name, copy.value.trim()] }, FOLLOW_UP],
-    });
+        body: textInput(_("Name"), copy, _("The copy is added to the profile and started.")),
+        buttons: button(_("Show plan"), () => {
+            close();
+            reviewClone(name, copy.value.trim(), { node, back: ask });
+        }, { kind: "primary", disabled: !copy.value.trim() }),
+    }));
+    ask();
 }
 
 /** @param {PlacedGuest} guest */
