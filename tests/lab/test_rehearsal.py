@@ -46,6 +46,7 @@ from richtfest_lab.network.restic_key import weaken_for
 from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, STATE, in_network
 from richtfest_lab.nodes.customer import RECIPES, REPOSITORY, WITHOUT_NEXTCLOUD, customer_node
 from richtfest_lab.page.browser import chromium
+from richtfest_lab.page.requests import download
 from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
@@ -406,9 +407,8 @@ def test_a_full_guest_disk_raises_an_alert(node, provider):
 def test_a_deleted_file_is_restored(node, office, backed_up):
     assert office.as_anna("rm", LETTER).returncode == 0
     node.succeed("backup", "files", "ts1", "--find", LETTER.rpartition("/")[2].upper(), "--output", "/root/offer.txt")
-    restored = node.path("/root/offer.txt").read_text()
-    assert restored == TEXT
-    assert office.as_anna("sh", "-c", 'printf %s "$1" >"$2"', "-", restored, LETTER).returncode == 0
+    assert node.path("/root/offer.txt").read_text() == TEXT == download(node, "ts1", LETTER)
+    assert office.as_anna("sh", "-c", 'printf %s "$1" >"$2"', "-", TEXT, LETTER).returncode == 0
 
 
 def test_a_file_on_a_share_with_versions_is_found_in_the_backup(node, backed_up):
