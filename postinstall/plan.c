@@ -299,6 +299,19 @@ static void start_in_turn(rf_plan *plan)
     }
 }
 
+/* A step can wait only for an earlier one, so the guests that this one waits for come first. */
+static void add_guest(const rf_node_model *model, const char *name, const json_t *facts, bool *added, rf_plan *plan)
+{
+    const struct rf_node_guest *guest = name ? rf_node_guest_named(model, name) : NULL;
+    if (!guest || added[guest - model->guests])
+        return;
+    added[guest - model->guests] = true;
+    add_guest(model, guest->asked->directory, facts, added, plan);
+    add_guest(model, guest->asked->joins, facts, added, plan);
+    add_guest(model, guest->asked->start_after, facts, added, plan);
+    rf_guest_plan_add(guest, facts, plan);
+}
+
 void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan)
 {
     rf_autofree char *sshd = rf_sshd_config();
@@ -341,8 +354,9 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
         rf_pool_unmounted_plan_add(model, plan);
         return;
     }
+    rf_autofree bool *added = rf_alloc((model->guests_count + 1) * sizeof(*added));
     for (size_t i = 0; i < model->guests_count; i++)
-        rf_guest_plan_add(&model->guests[i], facts, plan);
+        add_guest(model, model->guests[i].asked->name, facts, added, plan);
     rf_replication_plan_add(model, plan);
     if (rf_json_true(facts, "emulated"))
         start_in_turn(plan);
@@ -358,6 +372,9 @@ char *rf_node_left_off(const rf_node_model *model, const json_t *facts)
         if (rf_guest_left_off(&model->guests[i], facts))
             rf_append(&text, "%s%s was shut down and stays off; start it with 'sudo richtfest guest start %s'",
                       text ? "\n" : "", name, name);
+        else if (rf_guest_skipped(&model->guests[i], facts))
+            rf_append(&text, "%s%s was unhealthy at its last check, and this run does not wait for it",
+                      text ? "\n" : "", name);
     }
     return text;
 }

@@ -39,6 +39,7 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/record.h"
+#include "postinstall/model/restored.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/network/proxy.h"
@@ -134,10 +135,25 @@ static bool stays_off(const struct rf_node_guest *guest, const json_t *facts)
     return rf_guest_settled(guest) || rf_json_true(json_object_get(facts, "restore"), guest->asked->name);
 }
 
+bool rf_guest_skipped(const struct rf_node_guest *guest, const json_t *facts)
+{
+    if (!rf_json_true(facts, "skip_unhealthy") || !rf_record_exists(rf_guest_record(guest, RF_REC_OUTAGE)) ||
+        stays_off(guest, facts))
+        return false;
+    const struct guest_view view = view_of(guest, facts);
+    return view.settled && view.running && view.disk && !rf_restored_pending(guest) && !rf_revocations_pending(guest) &&
+           !rf_profile_users_changed(guest) && (view.configured || !json_array_size(guest->recipe->configure));
+}
+
+static bool awaits_health(const struct rf_node_guest *guest, const json_t *facts)
+{
+    return !stays_off(guest, facts) && !rf_guest_skipped(guest, facts);
+}
+
 /* One that is left off has no such step; who can't do without it says so itself. */
 static void wait_for_directory(struct rf_step *step, const struct rf_node_guest *guest, const json_t *facts, bool any)
 {
-    if (!rf_own_controller(guest) || !rf_placement_planned(guest->directory) || stays_off(guest->directory, facts))
+    if (!rf_own_controller(guest) || !rf_placement_planned(guest->directory) || !awaits_health(guest->directory, facts))
         return;
     rf_autofree char *id = rf_format("health/%s", guest->directory->asked->name);
     rf_step_after(step, id, any);
@@ -314,6 +330,23 @@ static void add_join(rf_plan *plan, const struct rf_node_guest *guest, const str
             rf_step_after(step, started, true);
 }
 
+static enum rf_probe waited(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env, (void)arg, (void)err;
+    return RF_PROBE_DONE;
+}
+
+/* A guest that stays off or is on another node has no step to wait for. */
+static void add_start_order(rf_plan *plan, const struct rf_node_guest *guest)
+{
+    static const struct rf_step_ops wait = {.name = "start-order", .probe = waited};
+    rf_autofree char *health = rf_format("health/%s", guest->asked->start_after);
+    rf_autofree char *title = rf_format("Start %s after %s", guest->asked->name, guest->asked->start_after);
+    for (size_t i = plan->count; i-- > 0;)
+        if (rf_same(plan->steps[i].id, health))
+            rf_step_after(add_step(plan, &wait, guest, true, title), health, true);
+}
+
 /* Probes through the reverse proxy must see its new configuration. */
 static void wait_for_proxy(const rf_plan *plan, struct rf_step *health, const struct rf_node_guest *guest)
 {
@@ -336,6 +369,8 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_autofree char *unseed = rf_format("Disable cloud-init in %s and remove its copy of the seed", name);
     rf_autofree char *settle = rf_format("Remove the seed and passwords of %s and enable autostart", name);
     rf_autofree char *configure = rf_format("Reconfigure %s with the changes since provisioning", name);
+    if (guest->asked->start_after && !view->running)
+        add_start_order(plan, guest);
     if (view->early) {
         add_step(plan, &rf_step_start_early, guest, view->running, start);
         add_enrol(plan, guest, facts, false);
@@ -368,12 +403,6 @@ static bool uses_pool(const struct rf_node_guest *guest, const char *pool)
         used |= strcmp(recorded, pool) == 0 || strcmp(rf_profile_disk_pool(guest->asked, i), pool) == 0;
     }
     return used;
-}
-
-static enum rf_probe waited(struct rf_step_env *env, const void *arg, rf_error **err)
-{
-    (void)env, (void)arg, (void)err;
-    return RF_PROBE_DONE;
 }
 
 /* It goes on after a pool's failure too: the next step says so if it needs that pool. */
@@ -451,7 +480,7 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
     add_making(plan, guest, facts, &view);
     if (starts)
         rf_ha_guest_plan_add(guest, plan);
-    if (!stays_off(guest, facts))
+    if (awaits_health(guest, facts))
         add_running(plan, guest, facts, &view);
     if (!live)
         add_share(plan, guest);

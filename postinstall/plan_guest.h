@@ -15,3 +15,6 @@ bool rf_guest_left_off(const struct rf_node_guest *guest, const json_t *facts);
 
 /* Appends a step for each guest that the profile no longer has. */
 void rf_retired_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan);
+
+/* Whether a run with "skip_unhealthy" leaves the guest as it is: it failed its last check, and nothing in it changes. */
+bool rf_guest_skipped(const struct rf_node_guest *guest, const json_t *facts);

@@ -28,7 +28,7 @@
 
 struct options {
     const char *medium, *profile, *replaces;
-    bool live, node, unattended;
+    bool live, node, unattended, skip_unhealthy;
 };
 
 /* Exactly one of the three says where the profile comes from. */
@@ -60,7 +60,8 @@ static int engage(struct rf_session *session, const struct options *options, con
                                           .target = RF_RUN_DIR "/target",
                                           .ca = ca,
                                           .keep = keep_at(options),
-                                          .unattended = options->unattended};
+                                          .unattended = options->unattended,
+                                          .skip_unhealthy = options->skip_unhealthy};
     rf_autoprofile rf_profile *merged = NULL;
     rf_automachine rf_machine *machine = NULL;
     if (rf_cluster_before_apply(session, profile, &where, &merged, err) < 0 || rf_read_machine(NULL, &machine, err) < 0)
@@ -150,7 +151,7 @@ int rf_apply_edited(struct rf_call *call, const rf_profile *profile, const char 
     if (rf_node_lock(RF_RUN_DIR, what, &call->node.lock, NULL, err) < 0 ||
         rf_stored_require_base(rf_call_runner(call), base, err) < 0 || rf_lockout_check(profile, err) < 0)
         return -1;
-    return apply(call, &(struct options){.medium = RF_MEDIUM_DIR}, profile);
+    return apply(call, &(struct options){.medium = RF_MEDIUM_DIR, .skip_unhealthy = true}, profile);
 }
 
 /* Two runs at once would take each other's half-made guests for their own. What is wrong with the profile is said without waiting; one that was
@@ -192,7 +193,8 @@ const struct rf_subcommand rf_cmd_apply = {
         RF_OPTION_JSON("print events as JSON lines on standard output"),
         RF_FLAG(live, "live", "find the profile, install and reboot (in the live system)"),
         RF_FLAG(node, "node", "apply the node's stored profile and start its guests"),
-        RF_FLAG(unattended, "unattended", "run --node as a service: add new disks only if the profile allows it")),
+        RF_FLAG(unattended, "unattended", "run --node as a service: add new disks only if the profile allows it"),
+        RF_FLAG(skip_unhealthy, "skip-unhealthy", "do not wait for unchanged guests that failed their last check")),
     RF_DEFAULTS(.medium = RF_MEDIUM_DIR),
     .words = {0, 1, "expected one profile, --live or --node"},
     .check = check,

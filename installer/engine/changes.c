@@ -94,6 +94,7 @@ static const char *effect_of(const struct change *change)
 {
     static const char *const effects[][2] = {
         {"guests#.@(cores|memory|mac|bridge|vlan)", "restart"},
+        {"guests#.start_after", "next-start"},
         {"guests#.@(pool|node|data_disks#.pool)", "creation"},
         {"guests#.@(ha|lan.address|lan.gateway|directory|joins)", "steps"},
         {"@(backup|guests#.backup)?(.*)", "backup"},

@@ -88,6 +88,8 @@ static json_t *facts_of(const rf_machine *machine, const struct rf_site_options 
     json_t *facts = machine->node ? json_copy(machine->node) : NULL;
     if (facts && options->unattended)
         json_object_set_new(facts, "unattended", json_true());
+    if (facts && options->skip_unhealthy)
+        json_object_set_new(facts, "skip_unhealthy", json_true());
     if (!options->artefacts || json_object_get(facts, "artefacts"))
         return facts;
     facts = facts ? facts : json_object();

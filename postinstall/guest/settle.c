@@ -52,7 +52,8 @@ static int redefine(struct rf_step_env *env, virDomainPtr former, const struct r
     rf_autofree char *before = virDomainGetXMLDesc(former, VIR_DOMAIN_XML_INACTIVE);
     rf_autofree char *dropped = rf_added_devices_keep(guest, before, document), *text = rf_xml_text(document);
     rf_autodomain virDomainPtr domain = virDomainDefineXML(virDomainGetConnect(former), text);
-    if (!domain || virDomainSetAutostart(domain, !guest->directory && !guest->node->cluster) < 0)
+    const bool autostart = !guest->directory && !guest->asked->start_after && !guest->node->cluster;
+    if (!domain || virDomainSetAutostart(domain, autostart) < 0)
         return rf_libvirt_fail(err, "cannot redefine guest %s without its seed", guest->asked->name);
     if (dropped)
         rf_step_note(env, "%s", dropped);

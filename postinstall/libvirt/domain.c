@@ -130,8 +130,9 @@ bool rf_domain_autostart(const struct rf_node_guest *guest)
 {
     /* A cluster node that boots does not know yet whether the guest is still placed on it, and libvirt starts
      * before the pools. */
-    return !guest->node->cluster && !guest->directory && rf_guest_settled(guest) && !rf_guest_restoring(guest) &&
-           !rf_guest_stopped(guest) && !rf_location_pooled(guest->node->root, guest->asked->name);
+    return !guest->node->cluster && !guest->directory && !guest->asked->start_after && rf_guest_settled(guest) &&
+           !rf_guest_restoring(guest) && !rf_guest_stopped(guest) &&
+           !rf_location_pooled(guest->node->root, guest->asked->name);
 }
 
 static bool starts_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)

@@ -7,7 +7,7 @@
  *    "addresses": {GUEST: "10.20.0.10"}, "past": {GUEST: {"recipe", "zone"}}, "bridges": {NAME: DIGEST}, "uplink": postinstall/network/uplink.h, "host": postinstall/host/host.h, "ca": true, "vpn": DIGEST, "network": {"xml": …, "active": true, "autostart": true}, "pool": {"active": true, "autostart": true},
  *    "guests": {NAME: {"uuid", "state", "digest", "tuning", "disk", "autostart", "settled", "healthy", "configured", "programs", "refused",
  *                "shut": true where somebody shut it down (postinstall/libvirt/off.h)}},
- *    "unattended": true where no person asks (not recorded: whoever plans says so)}
+ *    "unattended": true where no person asks (not recorded: whoever plans says so), "skip_unhealthy" likewise}
  *
  * Members that are absent are not there. The planner only uses it to say what is done already; every step looks for itself.
  */

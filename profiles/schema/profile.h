@@ -114,14 +114,15 @@ enum rf_guest_state { RF_STATE_RUNNING, RF_STATE_STOPPED };
 struct rf_guest {
     char *name;
     char *recipe;
-    unsigned cores;   /* 0: the recipe's default */
-    uint64_t memory;  /* bytes; 0: the recipe's default */
-    uint64_t disk;    /* bytes; 0: the recipe's default */
-    json_t *settings; /* object; checked against the recipe's own schema by postinstall/catalog/recipe.h */
-    char *directory;  /* name of a guest that holds the directory, or NULL */
-    char *joins;      /* name of the guest whose worker this one is, or NULL */
-    char *address;    /* in network.guests.subnet; NULL: the node gives it one, for good */
-    char **reach;     /* names of guests whose ports this one may use */
+    unsigned cores;    /* 0: the recipe's default */
+    uint64_t memory;   /* bytes; 0: the recipe's default */
+    uint64_t disk;     /* bytes; 0: the recipe's default */
+    json_t *settings;  /* object; checked against the recipe's own schema by postinstall/catalog/recipe.h */
+    char *directory;   /* name of a guest that holds the directory, or NULL */
+    char *joins;       /* name of the guest whose worker this one is, or NULL */
+    char *start_after; /* name of the guest that starts first, or NULL */
+    char *address;     /* in network.guests.subnet; NULL: the node gives it one, for good */
+    char **reach;      /* names of guests whose ports this one may use */
     size_t reach_count;
     struct rf_texts open; /* further ports for VPN peers and `reach`, written like lan.open */
     char *bridge;         /* name of one of network.bridges, or NULL: it is in the node's own network only */

@@ -249,6 +249,38 @@ static void check_stopped(const struct rf_rule_run *run)
     }
 }
 
+/* Whether `guest` is `target` or waits for it at a start, also through other guests. */
+static bool waits_for(const rf_profile *profile, const struct rf_guest *guest, const struct rf_guest *target,
+                      bool *seen)
+{
+    if (!guest || guest == target || seen[guest - profile->guests])
+        return guest == target;
+    seen[guest - profile->guests] = true;
+    const char *const first[] = {guest->directory, guest->joins, guest->start_after};
+    for (size_t i = 0; i < RF_COUNT(first); i++)
+        if (waits_for(profile, rf_profile_guest(profile, first[i]), target, seen))
+            return true;
+    return false;
+}
+
+static void check_start_order(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    for (size_t i = 0; i < profile->guests_count; i++) {
+        const struct rf_guest *guest = &profile->guests[i], *first = rf_profile_guest(profile, guest->start_after);
+        if (!guest->start_after)
+            continue;
+        rf_autofree char *path = rf_format("guests[%zu].start_after", i);
+        rf_autofree bool *seen = rf_alloc(profile->guests_count * sizeof(*seen));
+        if (!first)
+            rf_rule_no_guest(run, guest, path, guest->start_after);
+        else if (guest->ha)
+            rf_rule_report(run, path, "a highly available guest has no start order; remove this key or `ha`");
+        else if (waits_for(profile, first, guest, seen))
+            rf_rule_report(run, path, "circular dependency: %s cannot start before this guest", first->name);
+    }
+}
+
 const struct rf_rule rf_rules[] = {
     {"hostname", "`node.hostname` includes a domain, so it contains at least one dot.", check_hostname},
     {"admin-names", "Admin names are unique and are not those of system accounts or groups.", check_admin_names},
@@ -282,6 +314,7 @@ const struct rf_rule rf_rules[] = {
      check_subnet},
     {"guest-names", "Guest names are unique.", check_guest_names},
     {"stopped", "A running guest's `directory` and `joins` do not name a guest with `state: stopped`.", check_stopped},
+    {"start-order", "`start_after` names another guest, makes no circle, and excludes `ha`.", check_start_order},
     {"computer-names", "The name of a domain controller, or of a guest with a `directory`, has at most 15 characters.",
      check_computer_names},
     {"directory", "`directory` names a guest of this profile, or an entry of `directories`.", check_directory},

@@ -247,3 +247,29 @@ def test_a_disk_like_an_existing_one_is_a_change(file):
     edit(file, "guest", "set", "box", "data_disks=[10 GB]")
     assert changes(file, "guest", "set", "box", "data_disks+=10 GB") == {"guests[box].data_disks[1].size": {
         "key": "guests[box].data_disks[1].size", "old": None, "new": "10 GB", "effect": "new-disk"}}
+
+
+def test_a_removed_guest_leaves_no_reference(file):
+    before = edit(file, "guest", "set", "dc1", "cores=2")
+    edit(file, "guest", "add", "db", "--recipe", "custom")
+    edit(file, "guest", "set", "box", "start_after=db", "reach+=db")
+    assert edit(file, "guest", "remove", "db") == before
+
+
+@pytest.mark.parametrize(("words", "message"), [
+    ("box start_after=bx", "no guest is named"),
+    ("box start_after=box", "circular dependency"),
+    ("dc1 start_after=crm", "circular dependency"),
+])
+def test_an_impossible_start_order_is_refused(file, words, message):
+    before = edit(file, "guest", "add", "crm", "--recipe", "tryton")
+    done = run(file, "guest", "set", *words.split(), "--yes")
+    assert done.returncode == 1 and message in done.stderr and file.read_text() == before
+
+
+def test_a_new_guest_takes_the_hardware_of_a_vzdump_backup(file):
+    text = edit(file, "guest", "add", "erp", "--recipe", "custom", "--like", TOP / "tests/cli/vzdump/two-disks.vma.zst")
+    guest = yaml.safe_load(text)["guests"][-1]
+    assert (guest["cores"], guest["memory"], guest["data_disks"], guest["mac"]) == (
+        4, "4 GiB", ["4 MiB"], "52:54:00:12:34:56")
+    assert (guest["settings"]["firmware"], guest["settings"]["drivers"]) == ("uefi", "virtio-scsi")

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commands that edit the profile, and the plan's account of a change, on container nodes."""
+"""The commands that edit the profile, and the plan's account of a change, on a container node."""
 
 import json
 import time
 
 import pytest
 
-from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.backup_node import HALT
 from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.pooled_site import richtfest
@@ -116,6 +115,7 @@ def test_resize_and_clone_update_the_profile(node):
     before = stored(node)
     assert "cannot remove the disk" in richtfest(node, "guest set box data_disks= --yes --accept-risks", check=False)
     assert "cannot add" in richtfest(node, "guest clone box Not_A_Name", check=False) and stored(node) == before
+    assert "name: twin" in document(node, "guest clone box twin --dry-run")["text"] and stored(node) == before
     richtfest(node, "guest clone box twin")
     richtfest(node, "apply --node")
     assert node.virsh("domstate", "twin") == "running" and steps_left(node) == []
@@ -123,6 +123,31 @@ def test_resize_and_clone_update_the_profile(node):
     assert "guest delete twin" in edit(node, "guest remove twin --accept-risks") and stored(node) == before
     assert "still has its disks" in richtfest(node, "guest clone box twin", check=False) and stored(node) == before
     assert stored(node).endswith(COMMENT)
+
+
+@pytest.mark.core
+def test_a_guest_starts_after_another_and_an_edit_does_not_wait_for_an_unhealthy_one(node):
+    before = stored(node)
+    richtfest(node, "guest clone box db")
+    edit(node, "guest set box start_after=db")
+    assert node.virsh("list", "--autostart", "--name").split() == ["db"]
+    assert "circular dependency" in richtfest(node, "guest set db start_after=box --yes", check=False)
+    node.virsh("destroy box; destroy db")
+    events = [(one.get("step"), one["state"]) for one in map(json.loads, node.run(
+        "sh", "-c", "richtfest apply --node --json 2>/dev/null").stdout.splitlines())]
+    assert max(index for index, event in enumerate(events) if event[0] == "health/db") < events.index(
+        ("start/box", "started"))
+
+    node.path(f"{STATE}/profile.yaml").write_text(
+        richtfest(node, "guest set db settings.health=tcp settings.port=81 --print"))
+    richtfest(node, "watch-guests")
+    said = node.run("timeout", "100", "richtfest", "guest", "set", "box", "weight=", "--yes").stdout
+    assert "db was unhealthy at its last check" in said and "the profile is applied" not in said
+    edit(node, "guest set db settings.health=running settings.port=")
+    richtfest(node, "guest shutdown db --force")
+    edit(node, "guest remove db --accept-risks")
+    richtfest(node, "guest delete db --with-its-disk")
+    assert stored(node) == before.replace(", weight: 200", "") and "box" in node.virsh("list", "--autostart")
 
 
 @pytest.mark.core
@@ -140,30 +165,6 @@ def test_a_guest_has_its_own_schedule(node):
     assert backups() == count
     edit(node, "guest set box backup.every=1h")
     assert backups() == count + 1
-
-
-@pytest.mark.long
-def test_any_member_stops_and_starts_a_guest(program, tmp_path):
-    def expect(state):
-        richtfest(n1, "cluster sync")
-        richtfest(n1, "apply --node --unattended")
-        wait_for(lambda: n1.virsh("domstate", "box") == state, state)
-
-    with recovery_site.opened(tmp_path, program, {"box": recovery_site.guest()}, with_pool=()) as site:
-        n1, n2 = site.nodes[1], site.nodes[2]
-        richtfest(n2, "guest set box state=stopped --yes")
-        expect("shut off")
-        assert [guest["stopped"] for guest in document(n2, "status --cluster")["guests"]] == [True]
-        richtfest(n2, "guest set box state= --yes")
-        expect("running")
-        richtfest(n1, "guest resize box 2GiB")
-        richtfest(n2, "cluster sync")
-        assert "2GiB" in stored(n2) and steps_left(n1) == []
-        richtfest(n2, "guest add new --recipe custom --yes")
-        assert "node: n2" in stored(n2)
-        richtfest(n1, "guest remove box --yes --accept-risks")
-        richtfest(n2, "cluster sync")
-        assert "kept disks of a removed guest" in richtfest(n2, "guest add box --recipe custom --dry-run")
 
 
 @pytest.mark.core

@@ -109,9 +109,22 @@ const struct rf_subcommand rf_cmd_guest_add = {
     RF_EDIT_ROW,
 };
 
+/* They would make the profile invalid. */
+static int remove_references(const struct rf_guest *guest, const char *name, struct rf_edits *edits, rf_error **err)
+{
+    rf_autofree char *prefix = rf_format("guests[%s].", guest->name), *reach = rf_format("reach-=%s", name);
+    for (size_t i = 0; i < guest->reach_count; i++)
+        if (rf_same(guest->reach[i], name) && rf_edits_parse(edits, prefix, reach, err) < 0)
+            return -1;
+    return rf_same(guest->start_after, name) ? rf_edits_parse(edits, prefix, "start_after=", err) : 0;
+}
+
 static int make_remove(struct rf_call *call, const rf_profile *profile, struct rf_edits *edits, rf_error **err)
 {
     rf_autofree char *path = rf_format("guests[%s]", call->words[0]);
+    for (size_t i = 0; i < profile->guests_count; i++)
+        if (remove_references(&profile->guests[i], call->words[0], edits, err) < 0)
+            return -1;
     rf_edits_add(edits, RF_EDIT_UNSET, path, NULL);
     for (size_t i = 0; i < profile->access.staff_count; i++) {
         rf_autofree char *word = rf_format("access.staff[%zu].guests-=%s", i, call->words[0]);

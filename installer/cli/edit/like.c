@@ -19,7 +19,6 @@ static json_t *words_for(const struct rf_appliance *appliance)
     const struct rf_ovf *ovf = &appliance->ovf;
     const struct rf_pve_config *pve = &appliance->pve;
     const char *const texts[][2] = {
-        {"mac", pve->mac},
         {"settings.firmware", ovf->firmware
                                   ?: ovf->tpm ? "uefi"
                                               : NULL},
@@ -40,6 +39,8 @@ static json_t *words_for(const struct rf_appliance *appliance)
     for (size_t i = 0; i < appliance->count; i++)
         json_array_append_new(words,
                               size_word(i ? "data_disks+" : "disk", appliance->disks[i].size, i ? RF_MIB : RF_GIB));
+    if (pve->mac) /* YAML 1.1 parsers take one that has only digits for a number */
+        json_array_append_new(words, json_sprintf("mac=\"%s\"", pve->mac));
     for (size_t i = 0; i < RF_COUNT(texts); i++)
         if (texts[i][1])
             json_array_append_new(words, json_sprintf("%s=%s", texts[i][0], texts[i][1]));

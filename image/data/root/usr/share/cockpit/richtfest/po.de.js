@@ -598,7 +598,6 @@ cockpit.locale({
             "Eine unkomprimierte ISO, eine OVA, eine OVF-Datei mit ihren Platten oder eine vzdump-Sicherung.",
         "If the guest has been added, click Install on its page to try again.":
             "Falls der Gast angelegt wurde, versuchen Sie es auf seiner Seite mit „Installieren“ erneut.",
-        "It also has the same bridge and open ports.": "Auch Bridge und offene Ports sind gleich.",
         "MAC address": "MAC-Adresse",
         "Move up": "Nach oben",
         "Of several disk images, the first is the boot disk.":
@@ -609,5 +608,8 @@ cockpit.locale({
         "The next change of its hardware drops them. An added disk makes its backups fail.":
             "Die nächste Änderung der Hardware entfernt sie. Mit einer zusätzlichen Platte schlagen die Sicherungen " +
             "fehl.",
+        "It waits until that guest is healthy.": "Er wartet, bis dieser Gast in Ordnung ist.",
+        "Start after": "Starten nach",
+        "Start order": "Startreihenfolge",
     }).map(([english, german]) => [english, [null, german]])),
 });

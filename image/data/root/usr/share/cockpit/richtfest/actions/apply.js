@@ -16,10 +16,10 @@ const APPLY_STORED = { words: ["apply", "--json", "--node"] };
 
 /**
  * Completes an action without a plan of its own. It adds no disk, starts no guest that someone has shut down, and
- * resets no change by hand.
+ * resets no change by hand. It does not wait for a guest that was unhealthy before.
  * @type {Command}
  */
-export const FOLLOW_UP = { words: [...APPLY_STORED.words, "--unattended"] };
+export const FOLLOW_UP = { words: [...APPLY_STORED.words, "--unattended", "--skip-unhealthy"] };
 
 /**
  * `text` replaces the `stored` profile, whose checksum is `base`.
@@ -62,12 +62,16 @@ const editCommand = ({ command, target, values, base }, ...options) => ({
 const likeOptions = ({ like = [] }, uploaded) =>
     like.filter(file => uploaded || typeof file === "string").flatMap(file => ["--like", file]);
 
-/** @param {Edit} edit @returns {Promise<Plan>} */
-async function planEdit(edit) {
-    const { words, input } = editCommand(edit, "--dry-run", ...likeOptions(edit, false));
-    const [answer, disks] =
-        await Promise.all([query(on(edit.node, words.map(String)), { input }), newDisks(edit.node)]);
+/** @param {string[]} words a dry run @param {string} [node] @param {string} [input] @returns {Promise<Plan>} */
+async function planWith(words, node, input) {
+    const [answer, disks] = await Promise.all([query(on(node, words), { input }), newDisks(node)]);
     return { steps: [], errors: [], warnings: "", ...answer, stored: answer.before, disks };
+}
+
+/** @param {Edit} edit */
+function planEdit(edit) {
+    const { words, input } = editCommand(edit, "--dry-run", ...likeOptions(edit, false));
+    return planWith(words.map(String), edit.node, input);
 }
 
 /**
@@ -200,4 +204,12 @@ export const reviewEdit = (title, edit, { then = [], ...options } = {}) => revie
         return [editCommand({ ...edit, base: uploads && !risky ? undefined : base }, "--yes",
                             ...risky ? ["--accept-risks"] : [], ...likeOptions(edit, true)), ...then];
     },
+});
+
+/** @param {string} name @param {string} copy @param {{node?: string, back: () => void}} options */
+export const reviewClone = (name, copy, options) => review({
+    title: _("Clone $0", name), ...options,
+    makePlan: () => planWith(["guest", "clone", "--dry-run", "--json", "--", name, copy], options.node),
+    note: _("It has the same hostname, keys and passwords. Change them afterwards."),
+    commands: () => [{ words: ["guest", "clone", "--", name, copy] }, FOLLOW_UP],
 });

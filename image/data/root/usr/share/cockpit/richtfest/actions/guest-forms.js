@@ -88,6 +88,14 @@ function clusterSection(profile, guest) {
     ] : [] };
 }
 
+/** @param {StoredProfile} profile @param {any} guest @returns {Section} */
+function startSection(profile, guest) {
+    const choices = names(profile.values?.guests).filter(name => name !== guest.name);
+    const field = schemaField(profile, "guests[].", guest);
+    return { title: _("Start order"), folded: true, fields: choices.length
+        ? [field("start_after", _("Start after"), { choices, help: _("It waits until that guest is healthy.") })] : [] };
+}
+
 /** @param {Recipe | undefined} recipe @param {any} guest @returns {Field[]} */
 const settingFields = (recipe, guest) => (recipe?.settings ?? []).map(setting => ({
     key: `settings.${setting.name}`, label: setting.name, type: setting.type, choices: setting.choices,
@@ -107,7 +115,7 @@ export const editGuest = (status, { name, node }) => openForm(_("Edit $0", name)
     const recipe = recipes.find(entry => entry.name === guest.recipe);
     return [{ fields: [...hardwareFields(status, profile, guest, recipe), ...dataDiskFields(guest)] },
             networkSection(profile, guest, recipe), backupSection(profile, guest, typed),
-            clusterSection(profile, guest),
+            startSection(profile, guest), clusterSection(profile, guest),
             { title: _("Settings"), folded: true, fields: settingFields(recipe, guest) }];
 }, (fields, typed) => {
     const values = changedWords(fields, typed).map(withSizeKey);
@@ -159,7 +167,8 @@ function newGuestLayout(status, files, { profile, recipes }, typed) {
             { fields: recipe.own_system ? sourceFields(files, windows) : [] },
             { fields: [...hardwareFields(host, profile, {}, windows ? undefined : recipe), ...dataDiskFields({}),
                        ...pools.length ? [pool] : [], ...settings.filter(one => one.required)] },
-            networkSection(profile, {}, recipe), backupSection(profile, {}, typed), clusterSection(profile, {}),
+            networkSection(profile, {}, recipe), backupSection(profile, {}, typed), startSection(profile, {}),
+            clusterSection(profile, {}),
             { title: _("Settings"), folded: true, fields: settings.filter(one => !one.required) },
         ] : [],
     ];
