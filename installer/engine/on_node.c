@@ -83,12 +83,17 @@ static bool leave_out_named(rf_profile *profile, const rf_problems *problems)
 
 static void leave_out_unknown(rf_profile *profile)
 {
+    rf_autojson json_t *known = json_object();
     for (size_t i = profile->guests_count; i-- > 0;) {
         const struct rf_guest *guest = &profile->guests[i];
         rf_autoproblems rf_problems ignored = {0};
+        if (guest->name && guest->recipe && json_object_get(known, guest->recipe))
+            continue;
         rf_autorecipe rf_recipe *recipe =
             guest->name && guest->recipe ? rf_recipe_load(rf_recipes_dir(), guest->recipe, &ignored) : NULL;
-        if (!recipe)
+        if (recipe)
+            json_object_set_new(known, guest->recipe, json_true());
+        else
             rf_profile_drop_guest(profile, i);
     }
 }

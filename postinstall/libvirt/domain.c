@@ -107,8 +107,9 @@ char *rf_domain_tuning_given(virDomainPtr domain)
 
 bool rf_domain_tuning_refused(virDomainPtr domain)
 {
-    rf_autofree char *next = tuning_in(domain, VIR_DOMAIN_AFFECT_CONFIG);
-    return virDomainIsActive(domain) == 1 && refused(domain, next);
+    rf_autofree char *rejected = rf_domain_marked(domain, VIR_DOMAIN_AFFECT_LIVE, "refused");
+    rf_autofree char *next = rejected ? tuning_in(domain, VIR_DOMAIN_AFFECT_CONFIG) : NULL;
+    return rejected && rf_same(rejected, next);
 }
 
 static bool tuned(virDomainPtr domain, const struct rf_node_guest *guest)

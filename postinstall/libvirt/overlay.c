@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/installed.h"
+#include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/identity.h"
@@ -11,7 +12,6 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
@@ -85,21 +85,32 @@ int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **e
     return refuse_other_files(model, name, rf_domain_disks_in_use(domain, err), err);
 }
 
+/* Maps each link in the process's /proc/PID/fd to its target. */
+static json_t *open_files(pid_t process)
+{
+    json_t *files = json_object();
+    rf_autofree char *directory = rf_format("/proc/%d/fd", process);
+    for (rf_autolisting entry = rf_list_directory(directory); rf_listing_next(&entry);) {
+        char target[PATH_MAX] = "";
+        if (readlink(entry.path, target, sizeof(target) - 1) > 0)
+            json_object_set_new(files, entry.path, json_string_nocheck(target));
+    }
+    return files;
+}
+
 /* The file that the process opened as `image`, if that has lost the name. For a deleted one, the kernel keeps the path
  * and appends a word; a renamed one is known only by its identity. *ret_fd (optional) gets a descriptor of a deleted one. */
-static struct rf_image_identity displaced_file(pid_t process, const char *image, int *ret_fd)
+static struct rf_image_identity displaced_file(json_t *files, const char *image, int *ret_fd)
 {
     const struct rf_image_identity recorded = rf_image_identity_displaced(image);
-    rf_autofree char *directory = rf_format("/proc/%d/fd", process), *deleted = rf_format("%s (deleted)", image);
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        char target[PATH_MAX] = "";
-        if (readlinkat(dirfd(entries), entry->d_name, target, sizeof(target) - 1) <= 0)
-            continue;
-        const bool was_deleted = strcmp(target, deleted) == 0;
+    rf_autofree char *deleted = rf_format("%s (deleted)", image);
+    const char *link;
+    json_t *target;
+    json_object_foreach(files, link, target)
+    {
+        const bool was_deleted = strcmp(json_string_value(target), deleted) == 0;
         if (!was_deleted && !*recorded.text)
             continue;
-        rf_autofree char *link = rf_format("%s/%s", directory, entry->d_name);
         const struct rf_image_identity opened = rf_image_identity_of(link);
         if (was_deleted ? strcmp(opened.text, rf_image_identity_of(image).text) == 0
                         : strcmp(opened.text, recorded.text) != 0)
@@ -116,8 +127,9 @@ int rf_overlay_open_deleted(const rf_node_model *model, const char *name, size_t
     const pid_t process = rf_domain_process(name);
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     int fd = -1;
-    if (process)
-        displaced_file(process, disks.items[index].image, &fd);
+    rf_autojson json_t *opened = process ? open_files(process) : NULL;
+    if (opened)
+        displaced_file(opened, disks.items[index].image, &fd);
     return fd;
 }
 
@@ -127,8 +139,9 @@ int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_e
     struct rf_image_identity files[RF_GUEST_DISKS_MAX] = {0};
     rf_autofree char *list = NULL;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    for (size_t i = 0; process && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */
-        files[i] = displaced_file(process, disks.items[i].image, NULL);
+    rf_autojson json_t *opened = process ? open_files(process) : NULL;
+    for (size_t i = 0; opened && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */
+        files[i] = displaced_file(opened, disks.items[i].image, NULL);
         if (*files[i].text)
             rf_append(&list, "%s%s", list ? " and " : "", disks.items[i].image);
     }

@@ -49,17 +49,23 @@ char *rf_restoring_image(const char *path)
     return strspn(id, "0123456789abcdef") == ID_DIGITS ? RF_STEAL(id) : NULL;
 }
 
+static char *unless_hanging(const char *image)
+{
+    return rf_pool_may_hang(image) ? NULL : rf_restoring_image(image);
+}
+
 char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t index)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    return rf_pool_may_hang(disks.items[index].image) ? NULL : rf_restoring_image(disks.items[index].image);
+    return unless_hanging(disks.items[index].image);
 }
 
 char *rf_restoring_snapshot(const rf_node_model *model, const char *name)
 {
     char *snapshot = NULL;
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; !snapshot && i < RF_GUEST_DISKS_MAX; i++)
-        snapshot = rf_restoring_disk(model, name, i);
+        snapshot = unless_hanging(disks.items[i].image);
     return snapshot;
 }
 

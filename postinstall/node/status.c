@@ -91,7 +91,7 @@ static json_t *kept_json(const rf_node_model *model, virConnectPtr connection)
     int count = connection ? virConnectListAllDomains(connection, &domains, 0) : 0, state;
     for (int i = 0; i < count; i++) {
         const char *name = virDomainGetName(domains[i]);
-        if (rf_domain_ours(domains[i]) && !rf_node_guest_named(model, name) &&
+        if (!rf_node_guest_named(model, name) && rf_domain_ours(domains[i]) &&
             virDomainGetState(domains[i], &state, NULL, 0) == 0)
             json_array_append_new(kept, json_pack("{s:s,s:s}", "name", name, "state", rf_domain_state_name(state)));
         virDomainFree(domains[i]);

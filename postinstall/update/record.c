@@ -84,13 +84,13 @@ json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned r
     json_t *status = rf_update_record(root);
     const json_int_t since = rf_json_integer(status, "since", now), succeeded = rf_json_integer(status, "succeeded", 0);
     const bool automatic = profile->updates.automatic;
-    json_object_update_new(
-        status, json_pack("{s:b,s:s?,s:b,s:b,s:o}", "automatic", automatic, "window", profile->updates.window, "paused",
-                          automatic && rf_update_rolled_back(root, running), "overdue",
-                          automatic && now - (succeeded > since ? succeeded : since) > OVERDUE_SECONDS,
-                          "reboot_required", rf_reboot_reasons(root)));
-    json_object_update_new(status, json_pack("{s:o*,s:o*,s:o}", "turn", rf_turn_status(root), "system",
-                                             rf_debian_support(root), "outdated_guests", rf_outdated_guests(root)));
+    json_object_update_new(status,
+                           json_pack("{s:b,s:s?,s:b,s:b}", "automatic", automatic, "window", profile->updates.window,
+                                     "paused", automatic && rf_update_rolled_back(root, running), "overdue",
+                                     automatic && now - (succeeded > since ? succeeded : since) > OVERDUE_SECONDS));
+    json_object_update_new(status, rf_outdated_status(root));
+    json_object_update_new(status,
+                           json_pack("{s:o*,s:o*}", "turn", rf_turn_status(root), "system", rf_debian_support(root)));
     json_object_set_new(status, "check_failed", json_boolean(json_object_get(status, "check_error")));
     if (is_installing(root, status))
         json_object_set_new(status, "installing", json_true());

@@ -53,15 +53,23 @@ static char *guest_of(const char *process)
     return name ? rf_format("%.*s", (int)strcspn(name, ","), name) : NULL;
 }
 
+/* Their directories in /proc. */
+static json_t *stale_processes(const char *root)
+{
+    json_t *processes = json_array();
+    rf_autofree char *proc = rf_format("%s/proc", root);
+    for (rf_autolisting entry = rf_list_directory(proc); rf_listing_next(&entry);)
+        if (isdigit((unsigned char)entry.name[0]) && maps_deleted_code(entry.path))
+            json_array_append_new(processes, json_string(entry.path));
+    return processes;
+}
+
 /* An object with the names as keys. */
-static json_t *stale_names(const char *root, char *(*identify)(const char *process))
+static json_t *names_of(const json_t *processes, char *(*identify)(const char *process))
 {
     json_t *names = json_object();
-    rf_autofree char *proc = rf_format("%s/proc", root);
-    for (rf_autolisting entry = rf_list_directory(proc); rf_listing_next(&entry);) {
-        if (!isdigit((unsigned char)entry.name[0]) || !maps_deleted_code(entry.path))
-            continue;
-        rf_autofree char *name = identify(entry.path);
+    for (size_t i = 0; i < json_array_size(processes); i++) {
+        rf_autofree char *name = identify(json_string_value(json_array_get(processes, i)));
         if (name && strcmp(name, "richtfest-update") != 0) /* the updater itself, which ends */
             json_object_set_new(names, name, json_true());
     }
@@ -75,10 +83,10 @@ static json_t *append_keys(json_t *list, json_t *object)
     return list;
 }
 
-json_t *rf_reboot_reasons(const char *root)
+static json_t *reboot_reasons(const char *root, const json_t *processes)
 {
     rf_autofree char *flag = rf_format("%s/run/reboot-required", root); /* from unattended-upgrades' kernel hook */
-    rf_autojson json_t *names = stale_names(root, name_of);
+    rf_autojson json_t *names = names_of(processes, name_of);
     json_t *reasons = rf_exists(flag) ? json_pack("[s]", "the kernel") : json_array();
     rf_autofree char *microcode = rf_format("%s" MICROCODE, root);
     if (rf_exists(microcode))
@@ -86,16 +94,23 @@ json_t *rf_reboot_reasons(const char *root)
     return append_keys(reasons, names);
 }
 
-json_t *rf_outdated_guests(const char *root)
+json_t *rf_reboot_reasons(const char *root)
 {
-    rf_autojson json_t *names = stale_names(root, guest_of);
-    return append_keys(json_array(), names);
+    rf_autojson json_t *processes = stale_processes(root);
+    return reboot_reasons(root, processes);
+}
+
+json_t *rf_outdated_status(const char *root)
+{
+    rf_autojson json_t *processes = stale_processes(root), *guests = names_of(processes, guest_of);
+    return json_pack("{s:o,s:o}", "reboot_required", reboot_reasons(root, processes), "outdated_guests",
+                     append_keys(json_array(), guests));
 }
 
 int rf_restart_exposed(const char *root, rf_runner *runner, rf_error **err)
 {
     static const char *const exposed[] = {"ssh", "caddy", "cockpit", "richtfest-cluster-ssh", "richtfest-exporter"};
-    rf_autojson json_t *names = stale_names(root, name_of);
+    rf_autojson json_t *processes = stale_processes(root), *names = names_of(processes, name_of);
     for (size_t i = 0; i < RF_COUNT(exposed); i++)
         if (json_object_get(names, exposed[i]) &&
             rf_run_service(runner, RF_ARGV("systemctl", "try-restart", exposed[i]), err) < 0)

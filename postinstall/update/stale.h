@@ -12,5 +12,6 @@ json_t *rf_reboot_reasons(const char *root);
 /* Restarts those of them that face the network and can restart without harm to guests. */
 int rf_restart_exposed(const char *root, rf_runner *runner, rf_error **err);
 
-/* The names of the guests whose QEMU, or one of its libraries, has been replaced. The caller owns the array. */
-json_t *rf_outdated_guests(const char *root);
+/* "reboot_required" as above, and "outdated_guests": those whose QEMU, or one of its libraries, has been replaced. The
+ * caller owns the object. */
+json_t *rf_outdated_status(const char *root);

@@ -60,15 +60,19 @@ export const mayOperate = guest => store.admin || Boolean(account.staff?.guests.
 /** Seconds since 1970 by the node's clock, which may differ from the browser's. */
 export const now = () => (store.status.data?.time ?? 0) + (Date.now() - store.status.at) / 1000;
 
+/** @param {string} path */
+const shows = path => location.hash.startsWith(`#/${path}`);
+
 /** @typedef {{into: Source<any>, words: string[], pause: number, wanted?: () => unknown, due?: number,
  *             busy?: boolean}} Poll */
 /** @type {Poll[]} */
 const POLLS = [
     { into: store.status, words: ["status", "--json", "--recorded"], pause: 10000 },
-    { into: store.sizes, words: ["guest", "list", "--json"], pause: 60000 },
     { into: store.history, words: ["load", "--json", "--hours", "1"], pause: 180000 },
     { into: store.load, words: ["load", "--json"], pause: 10000 },
-    { into: store.events, words: ["events", "--json", "--limit", "200"], pause: 30000, wanted: () => mayRead() },
+    { into: store.sizes, words: ["guest", "list", "--json"], pause: 60000, wanted: () => shows("guests/") },
+    { into: store.events, words: ["events", "--json", "--limit", "200"], pause: 30000,
+      wanted: () => mayRead() && shows("events") },
     { into: store.cluster, words: ["status", "--json", "--recorded", "--cluster"], pause: 20000,
       wanted: () => store.status.data?.cluster },
 ];
@@ -94,11 +98,11 @@ async function request(poll) {
 
 let checkedOnce = false;
 
-/** The other commands wait for the first status, so that they do not delay the overview. */
+/** The commands that ask libvirt wait for the first status, so that they do not delay the overview. */
 function tick() {
     if (cockpit.hidden)
         return;
-    for (const poll of store.status.data ? POLLS : POLLS.slice(0, 1))
+    for (const poll of store.status.data ? POLLS : POLLS.slice(0, 2))
         if (!poll.busy && Date.now() >= (poll.due ?? 0) && (!poll.wanted || poll.wanted()))
             request(poll);
     if (mayRead() && !checkedOnce && current(store.status)?.guests.guests.some(guest => guest.stale))
@@ -138,6 +142,7 @@ export async function start() {
     superuser.wait(() => {
         superuser.addEventListener("changed", update);
         cockpit.addEventListener("visibilitychange", refresh);
+        addEventListener("hashchange", tick);
         setInterval(tick, 1000);
         setInterval(() => cockpit.hidden || redraw(), 5000); // ages advance even if no command answers
         update();
