@@ -192,6 +192,9 @@ def test_power_and_changes_by_hand(opened):
         apply(node, page, "guests[box].cores", risky=risky)
         assert node.virsh("vcpucount", "box", "--config", "--active") == str(cores)
         assert values(node)["guests"][0]["cores"] == cores
+    node.virsh("attach-interface box network guests --mac 52:54:00:00:00:09 --config")
+    page.expect("#view-guests", "box has devices that are not in the profile", "Manage devices")
+    node.virsh("detach-interface box network --mac 52:54:00:00:00:09 --config")
     page.open("Shut down")
     page.click("Keep it off, without alerts")
     page.picture("shut-down")
@@ -213,7 +216,7 @@ def test_a_clone_is_powered_off_removed_and_deleted(opened):
     page.picture("clone")
     page.click("I have read the warnings")
     page.click("Apply")
-    page.finish()
+    assert "cloned box to twin it has the same" in page.finish()  # without the advice to run `apply`
     assert "524288" in node.virsh("dumpxml", "--inactive", "box")
     node.run("richtfest", "apply", "--node")
     assert nothing_left(node)

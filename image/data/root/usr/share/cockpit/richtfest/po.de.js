@@ -611,5 +611,6 @@ cockpit.locale({
         "It waits until that guest is healthy.": "Er wartet, bis dieser Gast in Ordnung ist.",
         "Start after": "Starten nach",
         "Start order": "Startreihenfolge",
+        "Manage devices": "Geräte verwalten",
     }).map(([english, german]) => [english, [null, german]])),
 });

@@ -9,11 +9,13 @@ import { alert, bar, busy, button, icon, spinner, subtle } from "../lib/widgets.
 import { openDialog } from "./dialog.js";
 
 const REDRAW_MS = 1000; // a run may print hundreds of events at once
+const APPLY_ADVICE = /(^|; )run 'richtfest apply --node' to .*/;
 
-/** @param {Task} task @param {RunEvent | string} item */
-function record(task, item) {
+/** @param {Task} task @param {RunEvent | string} item @param {boolean} applies whether the task ends with `apply` */
+function record(task, item, applies) {
     if (typeof item === "string" || !item.step) {
-        const note = typeof item === "string" ? item.replace(/^richtfest: (error: )?/, "") : item.message;
+        const text = typeof item === "string" ? item.replace(/^richtfest: (error: )?/, "") : item.message;
+        const note = applies && !/^richtfest: error/.test(String(item)) ? text?.replace(APPLY_ADVICE, "") : text;
         if (note && !task.notes.includes(note))
             task.notes.push(note);
     } else if (item.state === "skipped") {
@@ -76,8 +78,9 @@ export async function runTask(title, commands, { hint, node } = {}) {
     const timer = setInterval(() => document.querySelector("dialog") && redraw(), REDRAW_MS);
     store.tasks.add(task);
     showTask(task);
+    const applies = commands.length > 1 && commands.at(-1)?.words[0] === "apply";
     const { ok, problem, message } =
-        await change(commands, item => record(task, item), { node, signal: task.upload?.signal });
+        await change(commands, item => record(task, item, applies), { node, signal: task.upload?.signal });
     if (problem)
         task.notes.push(message, _("If the command has started, it continues on the node. See the events."));
     clearInterval(timer);

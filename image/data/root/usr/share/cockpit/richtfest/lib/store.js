@@ -60,8 +60,8 @@ export const mayOperate = guest => store.admin || Boolean(account.staff?.guests.
 /** Seconds since 1970 by the node's clock, which may differ from the browser's. */
 export const now = () => (store.status.data?.time ?? 0) + (Date.now() - store.status.at) / 1000;
 
-/** @param {string} path */
-const shows = path => location.hash.startsWith(`#/${path}`);
+/** @param {RegExp} path */
+const shows = path => path.test(location.hash.slice("#/".length));
 
 /** @typedef {{into: Source<any>, words: string[], pause: number, wanted?: () => unknown, due?: number,
  *             busy?: boolean}} Poll */
@@ -70,9 +70,9 @@ const POLLS = [
     { into: store.status, words: ["status", "--json", "--recorded"], pause: 10000 },
     { into: store.history, words: ["load", "--json", "--hours", "1"], pause: 180000 },
     { into: store.load, words: ["load", "--json"], pause: 10000 },
-    { into: store.sizes, words: ["guest", "list", "--json"], pause: 60000, wanted: () => shows("guests/") },
+    { into: store.sizes, words: ["guest", "list", "--json"], pause: 60000, wanted: () => shows(/^guests\/./) },
     { into: store.events, words: ["events", "--json", "--limit", "200"], pause: 30000,
-      wanted: () => mayRead() && shows("events") },
+      wanted: () => mayRead() && shows(/^(events)?$/) },
     { into: store.cluster, words: ["status", "--json", "--recorded", "--cluster"], pause: 20000,
       wanted: () => store.status.data?.cluster },
 ];

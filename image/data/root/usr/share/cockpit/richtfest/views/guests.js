@@ -134,10 +134,12 @@ const trialNotice = guest => guest.trial && alert(
     h("div.rf-row", { id: "trial" }, consoleButtons(guest, `${guest.name}.trial`),
       adminButton(_("Discard"), async () => (await backupActions()).discardTrial(guest), { small: true })));
 
-/** @param {Guest} guest */
-const deviceNotice = ({ name, added_devices: devices }) => devices && alert(
+/** @param {PlacedGuest} guest */
+const deviceNotice = ({ name, node, added_devices: devices }) => devices && alert(
     "warning", _("$0 has devices that are not in the profile", name),
-    [h("div", {}, devices), _("The next change of its hardware drops them. An added disk makes its backups fail.")]);
+    [h("div", {}, devices), _("The next change of its hardware drops them. An added disk makes its backups fail.")],
+    !node && adminButton(_("Manage devices"), () => cockpit.jump(`/machines#/vm?name=${name}&connection=system`),
+                         { small: true }));
 
 /** @param {PlacedGuest} guest */
 const driftNotice = guest => guest.drift && alert(
