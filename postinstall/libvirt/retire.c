@@ -4,15 +4,13 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "base/core/units.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/record.h"
 
 #include <string.h>
-
-enum { PATIENCE = RF_RETIRE_SECONDS, AGAIN = 60, POLL_MS = 1000 };
 
 static enum rf_probe retire_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
@@ -42,24 +40,12 @@ static int leave_mark(const struct rf_node_retired *retired, virDomainPtr domain
 
 static int shut_down(const struct rf_node_retired *retired, virDomainPtr domain, rf_error **err)
 {
-    double began = rf_now(), asked = 0;
-    int active;
-    while ((active = rf_domain_active(domain, err)) == 1) {
-        double now = rf_now();
-        if (now - began > PATIENCE)
-            return rf_fail(err, RF_FAILED,
-                           "%s did not shut down and was not forced off; check its console, or power it off with 'sudo "
-                           "virsh destroy %s'",
-                           retired->name, retired->name);
-        if (asked == 0 || now - asked > AGAIN) { /* a guest that is still booting misses the first call */
-            if (leave_mark(retired, domain, err) < 0)
-                return -1;
-            virDomainShutdown(domain);
-            asked = now;
-        }
-        usleep(POLL_MS * 1000);
-    }
-    return active;
+    const int active = rf_domain_active(domain, err);
+    if (active <= 0)
+        return active;
+    return leave_mark(retired, domain, err) < 0
+               ? -1
+               : rf_off_shut_down(retired->node, retired->name, RF_RETIRE_SECONDS, err);
 }
 
 static int retire_apply(struct rf_step_env *env, const void *arg, rf_error **err)

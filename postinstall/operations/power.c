@@ -20,6 +20,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/operations/guest_file.h"
 
 enum { SHUTDOWN_SECONDS = 300, HUNG_SECONDS = 20, PING_SECONDS = 5, RETRY_SECONDS = 2 };
 
@@ -152,6 +153,14 @@ int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *gues
 int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     return power_off_within(env, guest, 0, err);
+}
+
+int rf_removed_cut_power(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
+    if (!domain || rf_require(model, name, RF_DO_SHUTDOWN, err) < 0)
+        return -1;
+    return rf_domain_kill(model->libvirt, name, err);
 }
 
 static enum rf_probe stop_probe(struct rf_step_env *env, const void *arg, rf_error **err)

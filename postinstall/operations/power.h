@@ -24,5 +24,8 @@ int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *gues
 /* Cuts its power at once. Repeatable. */
 int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
 
+/* The same for a guest that is no longer in the profile. */
+int rf_removed_cut_power(const rf_node_model *model, const char *name, rf_error **err);
+
 /* Shuts down a guest with `state: stopped`. Argument: rf_node_guest. */
 extern const struct rf_step_ops rf_step_stop;

@@ -3,6 +3,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/frame.h"
+#include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/off.h"
 #include "postinstall/operations/power.h"
 
@@ -26,10 +27,19 @@ static int check_shutdown(struct rf_call *call)
 /* A command that waits for a hung guest holds the node lock and the claim. */
 static int claim_by_force(struct rf_call *call, const char *name, struct rf_lock *ret_notice, rf_error **err)
 {
-    if (rf_node_guest_named(call->node.model, name) && rf_off_announce_cut(call->node.model, name, ret_notice, err) < 0)
+    if ((rf_node_guest_named(call->node.model, name) || rf_domain_process(name)) &&
+        rf_off_announce_cut(call->node.model, name, ret_notice, err) < 0)
         return -1;
     rf_on_node_close(&call->node);
     return rf_on_node_claim(&call->node, name, RF_OP_SHUTDOWN, err);
+}
+
+static int report(const struct rf_call *call)
+{
+    const struct action *action = call->command->variant;
+    rf_autofree char *message = rf_format("%s %s", call->words[0], action->outcome);
+    rf_guest_result(call->node.profile, strchr(call->command->name, ' ') + 1, call->words[0], message, call->json);
+    return 0;
 }
 
 static int perform(struct rf_call *call, rf_error **err)
@@ -42,6 +52,8 @@ static int perform(struct rf_call *call, rf_error **err)
         return -1;
     if (!rf_node_guest_named(call->node.model, name) && strstr(name, RF_TRIAL_SUFFIX))
         return rf_fail(err, RF_FAILED, "a trial copy can only be deleted; reboot it from inside");
+    if (force && !rf_node_guest_named(call->node.model, name))
+        return rf_removed_cut_power(call->node.model, name, err) < 0 ? -1 : report(call);
     const struct rf_node_guest *guest = rf_find_guest(call->node.model, name, RF_HINT_LIST, err);
     rf_autofree char *id = rf_format("%s/%s", verb, name), *title = rf_format("Guest %s", name);
     const struct rf_step step = {.id = id, .title = title};
@@ -53,9 +65,7 @@ static int perform(struct rf_call *call, rf_error **err)
         rf_step_note(&env,
                      "the next apply shuts %s down again; to keep it running, run 'richtfest guest set %s state='",
                      name, name);
-    rf_autofree char *message = rf_format("%s %s", name, action->outcome);
-    rf_guest_result(call->node.profile, verb, name, message, call->json);
-    return 0;
+    return report(call);
 }
 
 #define JSON_RESULT RF_OPTION_JSON("print the result as a JSON event")
@@ -78,7 +88,7 @@ const struct rf_subcommand rf_cmd_guest_shutdown = {
     .summary = "shut a guest down and wait until it is off",
     .help = "Waits up to five minutes. 'richtfest guest start' or 'richtfest apply --node' starts the guest again.\n"
             "A highly available guest stays off until then, even if its node fails or reboots.\n"
-            "--force ends a shutdown or reboot that is waiting.\n"
+            "--force ends a shutdown, reboot or removal that is waiting.\n"
             "To keep a guest off, run 'richtfest guest set GUEST state=stopped'.\n",
     RF_OPTIONS(RF_FLAG(force, "force", "cut the power; unsaved data in the guest is lost", .staff = true), JSON_RESULT),
     POWER_CHANGE(RF_OP_SHUTDOWN, rf_guest_shut_down, "is shut down"),

@@ -79,6 +79,16 @@ export const remove = ({ name, node }) =>
     reviewEdit(_("Remove $0", name), { command: ["guest", "remove"], target: name, node });
 
 /** @param {string} name of a guest that is no longer in the profile @param {string} [node] */
+export const powerOffRemoved = (name, node) => confirmTask({
+    title: _("Shut down $0", name),
+    label: _("Power off"),
+    node,
+    danger: true,
+    body: () => _("Cut the power, which loses unsaved data"),
+    commands: () => [command("shutdown", name, "--force")],
+});
+
+/** @param {string} name of a guest that is no longer in the profile @param {string} [node] */
 export function deleteDisks(name, node) {
     const typed = field("");
     confirmTask({

@@ -64,7 +64,9 @@ const guestRow = (status, guest) => [
 const keptRow = (status, { name, state, node }) => [
     [name, subtle(_("Not in the profile"))], powerState(state), ...status.cluster ? [node ?? status.node.id] : [],
     "", "", "", h("div.rf-actions", {}, adminButton(
-        _("Delete"), async () => (await powerActions()).deleteDisks(name, node), { small: true, kind: "link" })),
+        state === "shut off" ? _("Delete") : _("Power off"),
+        async () => (await powerActions())[state === "shut off" ? "deleteDisks" : "powerOffRemoved"](name, node),
+        { small: true, kind: "link" })),
 ];
 
 /** @param {Status} status */

@@ -68,7 +68,7 @@ function details(status, guest) {
     ]);
 }
 
-/** @typedef {Exclude<keyof Awaited<ReturnType<typeof powerActions>>, "deleteDisks">} PowerAction */
+/** @typedef {Exclude<keyof Awaited<ReturnType<typeof powerActions>>, "deleteDisks" | "powerOffRemoved">} PowerAction */
 
 /** @param {string} label @param {PowerAction} action @param {PlacedGuest} guest @param {string} [kind] */
 const editButton = (label, action, guest, kind) =>
