@@ -22,7 +22,8 @@ int rf_verb_staff_passwords(const struct rf_rpc_request *request, json_t **ret_r
 
 int rf_staff_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
 {
-    if (!model->profile->access.staff_count)
+    rf_autojson json_t *present = rf_staff_present(model->root); /* a removed account stays until the next apply */
+    if (!model->profile->access.staff_count && !json_object_size(present))
         return 0;
     rf_autojson json_t *answers = rf_staff_exchange(model->cluster, env->runner, err);
     return answers ? 0 : -1;
