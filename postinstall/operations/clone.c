@@ -8,6 +8,7 @@
 #include "postinstall/admission/require.h"
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/model/record.h"
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_import.h"
@@ -34,6 +35,8 @@ static int require_system(const struct rf_node_guest *source, rf_error **err)
 
 int rf_clone_check_new(const struct rf_node_guest *source, const char *name, rf_error **err)
 {
+    if (!rf_guest_is_local(source))
+        return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", source->asked->name, source->host);
     if (require_foreign(source, err) < 0 || require_system(source, err) < 0 ||
         rf_require(source->node, source->asked->name, RF_DO_CLONE, err) < 0)
         return -1;

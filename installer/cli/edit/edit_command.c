@@ -15,6 +15,7 @@
 #include "installer/run/inputs.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/model/cluster.h"
 
 #include <errno.h>
 #include <string.h>
@@ -141,6 +142,16 @@ static enum rf_code edit(struct editing *self, rf_edit_maker *make, rf_error **e
     return self->problems.count ? RF_BAD_PROFILE : RF_OK;
 }
 
+/* A new guest gets the disks of a removed one of its name, on the node that has them. */
+static int require_kept_disks_fit(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    if (rf_cluster_entry(guest->node->cluster, name).recorded &&
+        !rf_same(guest->host, rf_profile_home(guest->node->profile, guest->asked)))
+        return rf_fail(err, RF_BAD_MACHINE, "to use them, add %s on node %s", name, guest->host);
+    return rf_data_disks_listed(guest, err);
+}
+
 /* `apply` would store such a profile and then fail, and so would the guest's backups. */
 static int require_disks_listed(const struct editing *self, const rf_node_model *model, rf_error **err)
 {
@@ -148,6 +159,8 @@ static int require_disks_listed(const struct editing *self, const rf_node_model 
         const struct rf_guest *is = model->guests[i].asked, *was = rf_profile_guest(self->before, is->name);
         if (was && is->data_disks_count < was->data_disks_count && rf_data_disks_listed(&model->guests[i], err) < 0)
             return rf_wrap(err, "cannot remove the disk yet");
+        if (!was && require_kept_disks_fit(&model->guests[i], err) < 0)
+            return rf_wrap(err, "a removed guest of that name has kept its disks; delete it, or choose another name");
     }
     return 0;
 }
