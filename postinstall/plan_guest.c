@@ -137,8 +137,8 @@ static bool stays_off(const struct rf_node_guest *guest, const json_t *facts)
 
 bool rf_guest_skipped(const struct rf_node_guest *guest, const json_t *facts)
 {
-    if (!rf_json_true(facts, "skip_unhealthy") || !rf_record_exists(rf_guest_record(guest, RF_REC_OUTAGE)) ||
-        stays_off(guest, facts))
+    if (!rf_json_true(json_object_get(facts, "skip_unhealthy"), guest->asked->name) ||
+        !rf_record_exists(rf_guest_record(guest, RF_REC_OUTAGE)) || stays_off(guest, facts))
         return false;
     const struct guest_view view = view_of(guest, facts);
     return view.settled && view.running && view.disk && !rf_restored_pending(guest) && !rf_revocations_pending(guest) &&
@@ -482,6 +482,8 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
         rf_ha_guest_plan_add(guest, plan);
     if (awaits_health(guest, facts))
         add_running(plan, guest, facts, &view);
+    else if (!stays_off(guest, facts))
+        add_untold(plan, guest);
     if (!live)
         add_share(plan, guest);
     if (guest->asked->state == RF_STATE_STOPPED)

@@ -16,5 +16,6 @@ bool rf_guest_left_off(const struct rf_node_guest *guest, const json_t *facts);
 /* Appends a step for each guest that the profile no longer has. */
 void rf_retired_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan);
 
-/* Whether a run with "skip_unhealthy" leaves the guest as it is: it failed its last check, and nothing in it changes. */
+/* Whether the run does not wait for the guest: "skip_unhealthy" names it, it failed its last check, and nothing
+ * inside it changes. */
 bool rf_guest_skipped(const struct rf_node_guest *guest, const json_t *facts);

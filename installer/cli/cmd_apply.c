@@ -51,17 +51,32 @@ static const char *keep_at(const struct options *options)
     return !options->node && rf_exists(RF_STATE_PROFILE) ? RF_STATE_PROFILE : NULL;
 }
 
+/* The names of the guests whose settings `profile` leaves as they are stored, as an object's keys. */
+static json_t *unchanged_guests(const rf_profile *profile)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autoprofile rf_profile *stored = NULL;
+    json_t *names = json_object();
+    for (size_t i = rf_node_profile(&stored, &ignored, NULL) < 0 ? 0 : stored->guests_count; i-- > 0;) {
+        const struct rf_guest *was = &stored->guests[i], *is = rf_profile_guest(profile, was->name);
+        if (is && (was->settings == is->settings || json_equal(was->settings, is->settings)))
+            json_object_set_new(names, was->name, json_true());
+    }
+    return names;
+}
+
 static int engage(struct rf_session *session, const struct options *options, const rf_profile *profile, rf_error **err)
 {
     rf_autofree char *ca = NULL;
     if (rf_trust_read(options->medium, &ca, err) < 0)
         return -1;
+    rf_autojson json_t *unchanged = options->skip_unhealthy ? unchanged_guests(profile) : NULL;
     const struct rf_site_options where = {.medium = options->medium,
                                           .target = RF_RUN_DIR "/target",
                                           .ca = ca,
                                           .keep = keep_at(options),
                                           .unattended = options->unattended,
-                                          .skip_unhealthy = options->skip_unhealthy};
+                                          .skip_unhealthy = unchanged};
     rf_autoprofile rf_profile *merged = NULL;
     rf_automachine rf_machine *machine = NULL;
     if (rf_cluster_before_apply(session, profile, &where, &merged, err) < 0 || rf_read_machine(NULL, &machine, err) < 0)
@@ -194,7 +209,8 @@ const struct rf_subcommand rf_cmd_apply = {
         RF_FLAG(live, "live", "find the profile, install and reboot (in the live system)"),
         RF_FLAG(node, "node", "apply the node's stored profile and start its guests"),
         RF_FLAG(unattended, "unattended", "run --node as a service: add new disks only if the profile allows it"),
-        RF_FLAG(skip_unhealthy, "skip-unhealthy", "do not wait for unchanged guests that failed their last check")),
+        RF_FLAG(skip_unhealthy, "skip-unhealthy",
+                "do not wait for guests that failed their last check and keep their settings")),
     RF_DEFAULTS(.medium = RF_MEDIUM_DIR),
     .words = {0, 1, "expected one profile, --live or --node"},
     .check = check,

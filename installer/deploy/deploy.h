@@ -25,7 +25,7 @@ struct rf_site_options {
         keep; /* where a node keeps its profile, which this one is to be (installer/run/keep_profile.h); NULL: it is already */
     /* A service asks, and nobody sits there: storage.replace says what that means for disks; guests that were shut down stay off. */
     bool unattended;
-    bool skip_unhealthy; /* see rf_guest_skipped */
+    json_t *skip_unhealthy; /* {NAME: true} of the guests that may be skipped, or NULL; see rf_guest_skipped */
 };
 
 #define RF_ROOT_FIRST "roots/1"

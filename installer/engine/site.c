@@ -89,7 +89,7 @@ static json_t *facts_of(const rf_machine *machine, const struct rf_site_options 
     if (facts && options->unattended)
         json_object_set_new(facts, "unattended", json_true());
     if (facts && options->skip_unhealthy)
-        json_object_set_new(facts, "skip_unhealthy", json_true());
+        json_object_set(facts, "skip_unhealthy", options->skip_unhealthy);
     if (!options->artefacts || json_object_get(facts, "artefacts"))
         return facts;
     facts = facts ? facts : json_object();

@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.backup_node import HALT
 from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.pooled_site import richtfest
@@ -143,7 +144,7 @@ def test_a_guest_starts_after_another_and_an_edit_does_not_wait_for_an_unhealthy
     richtfest(node, "watch-guests")
     said = node.run("timeout", "100", "richtfest", "guest", "set", "box", "weight=", "--yes").stdout
     assert "db was unhealthy at its last check" in said and "the profile is applied" not in said
-    edit(node, "guest set db settings.health=running settings.port=")
+    assert "db was unhealthy" not in edit(node, "guest set db settings.health=running settings.port=")
     richtfest(node, "guest shutdown db --force")
     edit(node, "guest remove db --accept-risks")
     richtfest(node, "guest delete db --with-its-disk")
@@ -186,7 +187,15 @@ def test_a_new_guest_warns_of_kept_disks_and_open_ports_and_must_fit(node):
     node.run("timeout", "120", "richtfest", "guest", "shutdown", "hung", "--force")
     assert "another command is cutting its power" in command.communicate()[0]
     assert node.virsh("domstate", "hung") == "shut off"
-    richtfest(node, "guest remove hung --yes --accept-risks")
+    richtfest(node, "guest start hung")
+    command = node.spawn("richtfest", "guest", "remove", "hung", "--yes", "--accept-risks")
+    next(line for line in command.stdout if "Shut down hung" in line)
+    wait_for(lambda: "hung" not in stored(node), "the edited profile")
+    node.run("timeout", "120", "richtfest", "guest", "shutdown", "hung", "--force")
+    assert "another command is cutting its power" in command.communicate()[0]
+    assert node.virsh("domstate", "hung") == "shut off" and steps_left(node) == []
+    assert "disk 2 of hung" in richtfest(node, "guest add hung --recipe custom --yes --accept-risks", check=False)
+    assert "hung" not in stored(node)
     assert risks(add) == {"reuses-disks"}
     richtfest(node, "guest delete hung --with-its-disk")
     assert risks(add) == set()

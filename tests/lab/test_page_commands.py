@@ -73,6 +73,9 @@ def test_a_member_that_missed_a_staff_password_gets_it_later(pair):
     otto = ("runuser", "-u", "otto", "--", "sudo", "-n", "richtfest", "as", "cluster", "run", "n1", "guest")
     assert [guest["name"] for guest in json.loads(n2.run(*otto, "list", "--json").stdout)] == ["box"]
     assert n2.run(*otto, "reboot", "box", check=False).returncode == 2
+    richtfest(n1, "profile set access.staff= --yes")
+    richtfest(n2, "cluster sync")
+    assert n2.run("getent", "shadow", "otto", check=False).stdout.split(":")[1:2] in ([], ["!"])
 
 
 def test_any_member_edits_a_guest(pair):
@@ -82,6 +85,8 @@ def test_any_member_edits_a_guest(pair):
         wait_for(lambda: n1.virsh("domstate", "box") == state, state)
 
     n1, n2 = pair
+    assert "on node n1" in richtfest(n2, "guest clone box twin", check=False)
+    assert "twin" not in richtfest(n2, "profile show")
     richtfest(n2, "guest set box state=stopped --yes")
     expect("shut off")
     cluster = n2.run("sh", "-c", "richtfest status --cluster --json 2>/dev/null", check=False).stdout
@@ -95,4 +100,5 @@ def test_any_member_edits_a_guest(pair):
     assert "node: n2" in richtfest(n2, "profile show")
     richtfest(n1, "guest remove box --yes --accept-risks")
     richtfest(n2, "cluster sync")
-    assert "kept disks of a removed guest" in richtfest(n2, "guest add box --recipe custom --dry-run")
+    assert "add box on node n1" in richtfest(n2, "guest add box --recipe custom --dry-run", check=False)
+    assert "kept disks of a removed guest" in richtfest(n1, "guest add box --recipe custom data_disks+=1GiB --dry-run")
