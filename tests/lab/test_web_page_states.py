@@ -275,7 +275,8 @@ def test_snapshot_and_rollback_ask_first_and_text_stays_text(visit):
         assert changes(page) == []
         page.click(answer)
     page.finish()
-    assert changes(page) == [f"guest rollback --json -- crm {MARKUP}", "apply --json --node --unattended"]
+    assert changes(page) == [f"guest rollback --json -- crm {MARKUP}",
+                             "apply --json --node --unattended --skip-unhealthy"]
 
 
 def test_backup_progress_and_a_failed_restore(visit):
