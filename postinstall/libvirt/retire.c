@@ -6,6 +6,7 @@
 #include "base/core/paths.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/record.h"
@@ -67,3 +68,11 @@ static int retire_apply(struct rf_step_env *env, const void *arg, rf_error **err
 }
 
 const struct rf_step_ops rf_step_retire = {"retire", retire_probe, retire_apply, NULL};
+
+int rf_retired_require(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(model->libvirt, name, err);
+    if (!domain)
+        return -1;
+    return rf_domain_ours(domain) ? 0 : rf_fail(err, RF_FAILED, "%s was not created by Richtfest", name);
+}

@@ -13,3 +13,6 @@
 
 /* Asks the guest to shut down and waits; never pulls its plug. Argument: rf_node_retired. Repeatable. */
 extern const struct rf_step_ops rf_step_retire;
+
+/* For a name that the profile lacks: fails unless this program has defined a domain of that name. */
+int rf_retired_require(const rf_node_model *model, const char *name, rf_error **err);

@@ -15,12 +15,12 @@
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/libvirt/retire.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
-#include "postinstall/operations/guest_file.h"
 
 enum { SHUTDOWN_SECONDS = 300, HUNG_SECONDS = 20, PING_SECONDS = 5, RETRY_SECONDS = 2 };
 
@@ -157,8 +157,7 @@ int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *gues
 
 int rf_removed_cut_power(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
-    if (!domain || rf_require(model, name, RF_DO_SHUTDOWN, err) < 0)
+    if (rf_retired_require(model, name, err) < 0 || rf_require(model, name, RF_DO_SHUTDOWN, err) < 0)
         return -1;
     return rf_domain_kill(model->libvirt, name, err);
 }
