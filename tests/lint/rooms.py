@@ -34,7 +34,7 @@ FOLDERS = {
                    "ceph sharing admission ha move backup restore import replication recovery harden monitor "
                    "update office node operations .",
     "installer": "run system boot status deploy engine jobs rpc document proxmox live remote fleet "
-                 "cli cli/edit cli/node cli/workstation cli/cluster cli/office cli/fleet cli/storage cli/page",
+                 "cli cli/node cli/workstation cli/cluster cli/office cli/fleet cli/storage cli/edit cli/page",
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
 LIBVIRT_USERS = {

@@ -92,8 +92,9 @@ function clusterSection(profile, guest) {
 function startSection(profile, guest) {
     const choices = names(profile.values?.guests).filter(name => name !== guest.name);
     const field = schemaField(profile, "guests[].", guest);
-    return { title: _("Start order"), folded: true, fields: choices.length
-        ? [field("start_after", _("Start after"), { choices, help: _("It waits until that guest is healthy.") })] : [] };
+    const help = _("It waits until that guest is healthy.");
+    return { title: _("Start order"), folded: true,
+             fields: choices.length ? [field("start_after", _("Start after"), { choices, help })] : [] };
 }
 
 /** @param {Recipe | undefined} recipe @param {any} guest @returns {Field[]} */
