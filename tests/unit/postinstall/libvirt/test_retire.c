@@ -89,7 +89,7 @@ int virDomainShutdown(virDomainPtr domain)
 {
     int (*real)(virDomainPtr);
     *(void **)&real = dlsym(RTLD_NEXT, "virDomainShutdown");
-    faults()->active = *takes_its_time();
+    faults()->active = faults()->state = *takes_its_time();
     return *takes_its_time() ? 0 : real(domain);
 }
 
