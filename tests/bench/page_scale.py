@@ -38,8 +38,9 @@ def grow(node: PageNode, before: int, count: int) -> None:
 
 def list_seconds(page: Page, count: int) -> float:
     """From the start of the page's frame until every guest is listed with its load."""
+    time.sleep(5)  # until the last round's commands have ended
+    page.driver.get("about:blank")
     page.driver.get(f"{URL}richtfest#/guests")
-    page.driver.refresh()
     page.enter()
     return float(page.driver.execute_async_script(LISTED % count)) / 1000
 
@@ -71,7 +72,7 @@ def rows(add: Callable[[str, str, str], None], folder: str, program: str) -> Non
     os.makedirs(folder)
     scratch = pathlib.Path(tempfile.mkdtemp(dir=folder))
     iso = counter.installer_iso(scratch, UPLOAD_MIB * MIB)
-    with page_node(f"{folder}/node", program) as node, in_network(node.world), chromium(scratch, ADDRESS, 600) as page:
+    with page_node(f"{folder}/node", program) as node, in_network(node.world), chromium(scratch, ADDRESS, 90) as page:
         grow(node, 0, FEW)
         node.start_cockpit()
         page.log_in(URL, USER, PASSWORD)

@@ -12,7 +12,7 @@ from test_commands import MACHINES, PROFILE, PROGRAM, TOP, run
 DOES_NOT_REPORT = {
     "new", "report", "unlock", "state export", "recipe seed", "image customize", "image netboot",
     "guest console", "guest screen", "cluster run", "guest resize", "guest delete",
-    "guest cdrom", "guest clone", "pool login", "pool start", "pool prune", "pool forget",
+    "guest cdrom", "pool login", "pool start", "pool prune", "pool forget",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster maintain", "cluster witness", "ha promote", "alerts login",
     "mail login", "directory login", "backup login", "backup confirm", "backup key", "backup restic",
