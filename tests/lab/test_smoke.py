@@ -25,7 +25,8 @@ from richtfest_lab.vm.machine import free_port
 from test_full_uefi import check_disks, check_logins, check_secrets
 
 POOL = "/var/lib/libvirt/images"
-SEED_SECONDS = 300  # the node's first run waits this long before it removes the seed of a third-party image
+# The first run waits five minutes before it removes a third-party image's seed, and `make test` loads both cores.
+FIRST_RUN_SECONDS = 1500
 # Arguments: an AppArmor profile, then files. Prints for each file whether the profile may read it.
 READ_AS_PROFILE = """
 import os, sys
@@ -57,7 +58,7 @@ def install(lab, built_iso, program, site, key, shipped_profile):
         iso = Iso(built_iso, lab.path("node.iso"), program, nesting=True).profile_url(site.url(kept.PAGE))
         spec = dataclasses.replace(small.spec(iso.path), cores=host.nesting_cores(), memory=drill.MEMORY,
                                    slow_clock=slow_clock)
-        node = small.up_to_the_node(lab, lab.start(spec), site, key, seconds=small.RUN_SECONDS + SEED_SECONDS)
+        node = small.up_to_the_node(lab, lab.start(spec), site, key, seconds=FIRST_RUN_SECONDS)
         node.share_connection()
         return node
 
