@@ -222,12 +222,23 @@ static bool was_running(virDomainSnapshotPtr snapshot)
                       rf_snapshot_is_before(virDomainSnapshotGetName(snapshot), RF_SNAPSHOT_UNDO)));
 }
 
+/* libvirt starts the new QEMU at once, and virtlogd may not have closed the former one's console log yet. */
+static bool log_is_busy(void)
+{
+    return virGetLastErrorCode() == VIR_ERR_SYSTEM_ERROR && strstr(virGetLastErrorMessage(), "Cannot open log file");
+}
+
 static int revert(virDomainPtr domain, virDomainSnapshotPtr snapshot, unsigned flags, rf_error **err)
 {
+    enum { ATTEMPTS = 10, PAUSE_US = 500000 };
     rf_autolock struct rf_lock permit = rf_start_permit(domain);
-    if (virDomainRevertToSnapshot(snapshot, VIR_DOMAIN_SNAPSHOT_REVERT_FORCE | flags) < 0)
-        return rf_libvirt_fail(err, "cannot roll %s back to %s", virDomainGetName(domain),
-                               virDomainSnapshotGetName(snapshot));
+    for (int attempt = 1; virDomainRevertToSnapshot(snapshot, VIR_DOMAIN_SNAPSHOT_REVERT_FORCE | flags) < 0;
+         attempt++) {
+        if (attempt == ATTEMPTS || !log_is_busy())
+            return rf_libvirt_fail(err, "cannot roll %s back to %s", virDomainGetName(domain),
+                                   virDomainSnapshotGetName(snapshot));
+        usleep(PAUSE_US);
+    }
     return 0;
 }
 

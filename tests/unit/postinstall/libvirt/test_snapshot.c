@@ -228,12 +228,45 @@ static void the_undo_snapshot_drops_the_memory_unless_that_cannot_help(void **st
     fixture_close(&fixture);
 }
 
+static unsigned busy_reverts;
+
+/* Stands before the library's own, and fails as it does while virtlogd has the console log open. */
+int virDomainRevertToSnapshot(virDomainSnapshotPtr snapshot, unsigned flags)
+{
+    int (*real)(virDomainSnapshotPtr, unsigned);
+    *(void **)&real = dlsym(RTLD_NEXT, "virDomainRevertToSnapshot");
+    if (!busy_reverts)
+        return real(snapshot, flags);
+    busy_reverts--;
+    real(NULL, 0); /* creates this thread's error */
+    virErrorPtr error = virGetLastError();
+    free(error->message);
+    error->message = rf_strdup("Cannot open log file: '/var/log/libvirt/qemu/x-console.log': Device or resource busy");
+    error->code = VIR_ERR_SYSTEM_ERROR;
+    return -1;
+}
+
+static void a_rollback_waits_for_the_console_log(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    rf_autodomain virDomainPtr domain = define(&fixture, "x");
+    assert_int_equal(rf_snapshot_take(domain, "a", NULL, NULL, NULL), 0);
+    busy_reverts = 2;
+    assert_int_equal(rf_snapshot_rollback(domain, "a", NULL, NULL), 0);
+    assert_int_equal(busy_reverts, 0);
+    remove_all(domain);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_undo_snapshot_drops_the_memory_unless_that_cannot_help),
         cmocka_unit_test(a_failure_names_its_cause),
         cmocka_unit_test(taken_listed_and_brought_back),
+        cmocka_unit_test(a_rollback_waits_for_the_console_log),
         cmocka_unit_test(names_are_made_from_the_time),
         cmocka_unit_test(the_engine_keeps_its_last_ones_and_everybody_elses),
         cmocka_unit_test(a_full_pool_gets_no_memory),
