@@ -123,7 +123,7 @@ static bool backs_up(const rf_profile *profile, const struct rf_guest *guest)
 
 static bool ends_backups(const struct change *change)
 {
-    if (!backs_up(change->before, change->was))
+    if (!backs_up(change->before, change->was) || (change->is && !change->was))
         return false;
     if (change->was && !change->is)
         return matches(change, "guests#.name");

@@ -273,3 +273,7 @@ def test_a_new_guest_takes_the_hardware_of_a_vzdump_backup(file):
     assert (guest["cores"], guest["memory"], guest["data_disks"], guest["mac"]) == (
         4, "4 GiB", ["4 MiB"], "52:54:00:12:34:56")
     assert (guest["settings"]["firmware"], guest["settings"]["drivers"]) == ("uefi", "virtio-scsi")
+
+
+def test_a_new_guest_without_backups_ends_none(file):
+    assert risks(file, "guest", "add", "db", "--recipe", "custom", "backup=false") == {}
