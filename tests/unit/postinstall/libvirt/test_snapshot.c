@@ -6,6 +6,7 @@
 #include "tests/unit/postinstall/full_pool.h"
 #include "tests/unit/postinstall/libvirt_faults.h"
 
+#include <libvirt/virterror.h>
 #include <pthread.h>
 
 static virDomainPtr define(const struct fixture *fixture, const char *name)
