@@ -116,7 +116,10 @@ def test_resize_and_clone_update_the_profile(node):
     before = stored(node)
     assert "cannot remove the disk" in richtfest(node, "guest set box data_disks= --yes --accept-risks", check=False)
     assert "cannot add" in richtfest(node, "guest clone box Not_A_Name", check=False) and stored(node) == before
-    assert "name: twin" in document(node, "guest clone box twin --dry-run")["text"] and stored(node) == before
+    node.virsh("setmaxmem box 512M --config; setmem box 512M --config")
+    preview = document(node, "guest clone box twin --dry-run")
+    assert "name: twin" in preview["text"] and stored(node) == before
+    assert not any(step.get("destroys") for step in preview["steps"]), "cloning keeps a change by hand"
     richtfest(node, "guest clone box twin")
     richtfest(node, "apply --node")
     assert node.virsh("domstate", "twin") == "running" and steps_left(node) == []

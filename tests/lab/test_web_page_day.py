@@ -214,7 +214,6 @@ def test_a_clone_is_powered_off_removed_and_deleted(opened):
     page.click("Show plan")
     page.expect("#changes", "guests[twin].memory")
     page.picture("clone")
-    page.click("I have read the warnings")
     page.click("Apply")
     assert "cloned box to twin it has the same" in page.finish()  # without the advice to run `apply`
     assert "524288" in node.virsh("dumpxml", "--inactive", "box")

@@ -64,7 +64,8 @@ static int start_trial(rf_runner *runner, const struct rf_node_guest *seen, rf_e
 
 static int check(struct rf_call *call)
 {
-    const struct options *options = call->options;
+    struct options *options = call->options;
+    options->edit.stores_only = true;
     if (call->json && !options->edit.dry_run)
         return rf_usage(call, "--json requires --dry-run");
     if (options->trial && options->edit.dry_run)

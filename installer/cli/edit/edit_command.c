@@ -186,6 +186,13 @@ static void check_memory(struct editing *self, const rf_node_model *model)
     }
 }
 
+static void drop_resets(json_t *changes)
+{
+    for (size_t i = json_array_size(changes); i-- > 0;)
+        if (rf_json_true(json_array_get(changes, i), "outside"))
+            json_array_remove(changes, i);
+}
+
 static enum rf_code plan(struct editing *self, rf_error **err)
 {
     if (self->options->file) {
@@ -202,6 +209,8 @@ static enum rf_code plan(struct editing *self, rf_error **err)
         check_memory(self, model);
     if (self->problems.count)
         return RF_BAD_MACHINE;
+    if (self->options->stores_only)
+        drop_resets(self->review.changes);
     rf_autojson json_t *all = rf_review_json(&self->review);
     self->steps = json_array();
     for (size_t i = 0; i < json_array_size(all); i++)

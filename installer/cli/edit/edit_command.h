@@ -9,6 +9,7 @@
 struct rf_edit_options {
     const char *file, *replaces;
     bool print, dry_run, yes, accept_risks;
+    bool stores_only; /* the dry run is for a command that applies nothing, and so resets no change by hand */
 };
 
 /* Adds the command's edits. `profile` is as much as can be understood of the present one. */
