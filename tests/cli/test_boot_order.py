@@ -23,7 +23,8 @@ def test_the_vpn_comes_up_as_soon_as_its_key_can_be_read():
 def test_an_array_that_comes_late_is_mounted_by_the_next_run():
     """systemd gives up after a minute, and every further run found the guests' volume not mounted until somebody did it by hand."""
     before = " ".join(values("richtfest-apply.service", "ExecStartPre"))
-    assert before == '-/bin/sh -c "[ -e /etc/crypttab ] || exec /usr/bin/systemctl start var-lib-libvirt-images.mount"'
+    assert before.endswith('[ -e /etc/crypttab ] || exec /usr/bin/systemctl start var-lib-libvirt-images.mount"')
+    assert before.index("udevadm settle") < before.index("systemctl start")
 
 
 def test_libvirt_follows_the_images_volume_and_does_not_delay_ssh():
