@@ -49,7 +49,7 @@ def launch(spec, folder, outlive=False):
     # The scheduler shares the CPU among sessions, and each service of a container has one. An emulated boot beside
     # them would run into systemd's timeouts. Only root may raise a session's share.
     with contextlib.suppress(OSError), open(f"/proc/{process.pid}/autogroup", "w") as share:
-        share.write("-4")
+        share.write("-15")
     return process
 
 
