@@ -82,7 +82,9 @@ class Page:
         return self.script(FIND_BUTTON, label, row)
 
     def click(self, label, row=None):
-        self.script("arguments[0].click()", self.wait(lambda: self.button(label, row), f"the button {label}"))
+        """In one script, because a redraw between two would replace the button."""
+        source = f"const button = (() => {{ {FIND_BUTTON} }})(); button?.click(); return Boolean(button)"
+        self.wait(lambda: self.script(source, label, row), f"the button {label}")
 
     def open(self, label, row=None):
         """Clicks a button that opens a dialog."""
