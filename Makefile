@@ -17,7 +17,7 @@ HARDEN   := -D_FORTIFY_SOURCE=2 -fstack-protector-strong
 # Targets that need `deps` first call make again: these are read when make starts, and pkg-config may be missing until then.
 CPPFLAGS := -I. -D_GNU_SOURCE -DRF_VERSION='"$(VERSION)"' $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 LIBS     := $(shell pkg-config --libs $(PKGS) 2>/dev/null) -lpthread
-MAKEFLAGS += --no-print-directory
+MAKEFLAGS += --no-print-directory --no-builtin-rules
 # Compiles by all processors, unless make was told how many (-j); what one compiler says stays together.
 PARALLEL  = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc) --output-sync=target)
 ALL_CFLAGS = -std=gnu11 $(CFLAGS) $(WARN) $(HARDEN) -MMD -MP
@@ -187,7 +187,7 @@ lint-now:
 	  --suppress=missingIncludeSystem --suppressions-list=tests/lint/cppcheck.txt -j$(shell nproc) $(ROOMS)
 	$(MAKE) $(PARALLEL) $(SANITIZED) docs-check
 
-## make lint-new  quick: ruff, shellcheck, mypy and the C linters on the files not in tests/lint/exempt.txt
+## make lint-new  ruff, shellcheck, mypy, eslint, tsc and the layout rules on the files not in tests/lint/exempt.txt
 lint-new:
 	$(PYTHON) tests/lint/new_files.py
 

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lints every C, Python, shell and JavaScript file that exempt.txt does not list. Needs no git history.
 
+cppcheck is left to `make lint`, which runs it on all sources.
+
 Exit status 1: a linter found a problem. Exit status 2: a linter is not installed.
 """
 
@@ -17,14 +19,9 @@ TOP = Path(__file__).resolve().parents[2]
 BUILD = os.environ.get("BUILD", "build")
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".js": "javascript"}
 GUEST_LIBRARY = "image/data/guest-root/usr/lib/richtfest"
-CPPCHECK = [
-    "cppcheck", "--quiet", "--error-exitcode=1", "--inline-suppr", "--std=c11", "-I.", '-DRF_VERSION="0"',
-    "--enable=warning,performance,portability", "--suppress=missingIncludeSystem",
-    "--suppressions-list=tests/lint/cppcheck.txt", f"-j{os.cpu_count()}",
-]
 MYPY = [
     "mypy", "--disallow-untyped-defs", "--follow-imports=silent", "--ignore-missing-imports", "--no-error-summary",
-    f"--cache-dir={BUILD}/mypy",
+    "--scripts-are-modules", f"--cache-dir={BUILD}/mypy",
 ]
 
 
@@ -57,15 +54,14 @@ def checks(paths: list[Path]) -> Iterator[tuple[list[str], list[Path]]]:
     c, python, shell = ([path for path in paths if language(path) == name] for name in ("c", "python", "shell"))
     yield ["ruff", "check", "--quiet", "--no-cache"], python
     yield ["shellcheck"], shell
-    for path in python:  # one at a time: scripts without a suffix would all be the module __main__
-        if path.parts[0] != "tests":
-            yield MYPY, [path]
+    sources = [path for path in python if path.parts[0] != "tests"]
+    for directory in sorted({path.parent for path in sources}):  # module names are unique only within one
+        yield MYPY, [path for path in sources if path.parent == directory]
     javascript = [path for path in paths if language(path) == "javascript"]
     yield ["eslint", "--format=unix", "--no-eslintrc", "--config", "tests/lint/eslintrc.json"], javascript
     yield ["tsc", "--project"], [Path("tests/lint/tsconfig.json")]
     yield ["clang-format", "--dry-run", "-Werror"], c
     yield [sys.executable, "tests/lint/rooms.py"], c + python + shell + javascript
-    yield CPPCHECK, [path for path in c if path.suffix == ".c" and path.parts[0] != "tests"]
 
 
 def main() -> int:
