@@ -17,14 +17,12 @@
 #include "postinstall/libvirt/network.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/workers.h"
-#include "postinstall/network/bridge.h"
 #include "postinstall/network/cluster_steps.h"
 #include "postinstall/network/firewall.h"
 #include "postinstall/network/http_proxy.h"
 #include "postinstall/network/isolation.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/proxy.h"
-#include "postinstall/network/uplink.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/node/upkeep_plan.h"
@@ -33,6 +31,8 @@
 #include "postinstall/replication/follow.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/handover.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/uplink.h"
 
 #include <string.h>
 

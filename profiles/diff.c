@@ -5,7 +5,7 @@
 #include "base/core/printable.h"
 #include "base/http/fetch.h"
 #include "profiles/schema/schema.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <fnmatch.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/run/command.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <errno.h>
 #include <spawn.h>

@@ -20,7 +20,7 @@
 #include "installer/status/last_run.h"
 #include "installer/system/trust.h"
 #include "postinstall/harden/lockout.h"
-#include "postinstall/network/uplink.h"
+#include "postinstall/uplink/uplink.h"
 #include "profiles/drift.h"
 #include "raid/disk/grub_mask.h"
 

@@ -4,7 +4,7 @@
 #include "base/core/memory.h"
 #include "installer/boot/boot_choice.h"
 #include "postinstall/network/http_proxy.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/uplink_config.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 
 #include "base/core/ip.h"
 #include "base/core/memory.h"
-#include "installer/document/dns.h"
+#include "installer/status/dns.h"
 #include "installer/system/host_keys.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/drives.h"
@@ -15,7 +15,7 @@
 #include "postinstall/network/vpn_sites.h"
 #include "profiles/schema/level.h"
 #include "profiles/schema/patterns_cluster.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 #include "raid/disk/match.h"
 
 #include <string.h>

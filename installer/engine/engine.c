@@ -7,7 +7,7 @@
 #include "installer/status/disk_errors.h"
 #include "installer/status/fallen.h"
 #include "installer/status/network_status.h"
-#include "postinstall/network/uplink_activate.h"
+#include "postinstall/uplink/uplink_activate.h"
 
 #include <string.h>
 

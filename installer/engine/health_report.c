@@ -28,13 +28,13 @@
 #include "postinstall/ha/problems.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/network/cluster_status.h"
-#include "postinstall/network/uplink.h"
 #include "postinstall/node/status.h"
 #include "postinstall/office/vpn_users.h"
 #include "postinstall/operations/activity.h"
 #include "postinstall/replication/status.h"
+#include "postinstall/uplink/uplink.h"
 #include "profiles/drift.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 #include "raid/disk/arrays.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/model/node.h"
-#include "postinstall/network/net_state.h"
+#include "postinstall/uplink/net_state.h"
 #include "profiles/schema/uplink.h"
 
 #include <string.h>

@@ -11,9 +11,9 @@
 #include "installer/run/inputs.h"
 #include "postinstall/host/unheeded.h"
 #include "postinstall/model/capacity.h"
-#include "postinstall/network/uplink.h"
 #include "postinstall/operations/pool_connect.h"
 #include "postinstall/plan.h"
+#include "postinstall/uplink/uplink.h"
 #include "raid/plan.h"
 #include "raid/pool/steps.h"
 

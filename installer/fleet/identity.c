@@ -6,7 +6,7 @@
 #include "base/run/command.h"
 #include "image/medium/signers.h"
 #include "installer/fleet/call.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <glob.h>
 #include <string.h>

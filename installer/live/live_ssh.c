@@ -5,7 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/run/cmdline.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <spawn.h>
 #include <string.h>

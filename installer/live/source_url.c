@@ -4,7 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "image/medium/signers.h"
-#include "postinstall/network/net_state.h"
+#include "postinstall/uplink/net_state.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* The answer's table "network": DHCP, or one static address with one gateway and one DNS server. */
 #include "base/core/memory.h"
 #include "installer/proxmox/answer.h"
-#include "postinstall/network/net_state.h"
+#include "postinstall/uplink/net_state.h"
 #include "profiles/values/spelling.h"
 
 #include <string.h>

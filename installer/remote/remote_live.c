@@ -9,7 +9,7 @@
 #include "installer/live/live_remote.h"
 #include "installer/live/live_ssh.h"
 #include "installer/run/cmdline.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <string.h>
 

@@ -21,6 +21,6 @@ void rf_live_network_profile(struct rf_session *session, const rf_profile *profi
 /* Returns to the proxy of the kernel arguments: a profile's wrong proxy must not block its own correction. */
 void rf_live_network_reset_proxy(void);
 
-/* The member "network" of a machine description: postinstall/network/net_state.h, with "dns" (a list), and in the live system
+/* The member "network" of a machine description: postinstall/uplink/net_state.h, with "dns" (a list), and in the live system
  * "managed": true and possibly "failure" (a text). NULL if it cannot be read. The caller owns it. */
 json_t *rf_network_inventory(void);

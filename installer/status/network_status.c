@@ -4,9 +4,9 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/network/card.h"
-#include "postinstall/network/net_state.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/card.h"
+#include "postinstall/uplink/net_state.h"
+#include "postinstall/uplink/uplink_config.h"
 
 #include <string.h>
 #include <sys/timex.h>

@@ -4,7 +4,7 @@
 #include "base/core/memory.h"
 #include "installer/status/redact.h"
 #include "profiles/schema/schema.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 #include "profiles/yaml/emit.h"
 #include "profiles/yaml/yaml.h"
 

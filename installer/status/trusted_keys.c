@@ -16,7 +16,7 @@
 #include "postinstall/host/admins.h"
 #include "postinstall/model/cluster.h"
 #include "postinstall/model/record.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/network/bridge.h"
+#include "postinstall/uplink/bridge.h"
 
 #include <inttypes.h>
 

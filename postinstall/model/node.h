@@ -81,7 +81,7 @@ typedef struct rf_node_model {
     const rf_profile *profile; /* borrowed */
     char *root;                /* "" on a node; a directory in tests */
     char *
-        uplink_mac; /* of the uplink's card, or of the one that stands in for it (postinstall/network/uplink.h); NULL: any card is one */
+        uplink_mac; /* of the uplink's card, or of the one that stands in for it (postinstall/uplink/uplink.h); NULL: any card is one */
     rf_libvirt *libvirt;
     struct rf_pool_room *room; /* postinstall/model/pool_room.h: who writes into the pool now */
     bool kvm;

@@ -5,7 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/model/lan_ports.h"
-#include "postinstall/network/bridge.h"
+#include "postinstall/uplink/bridge.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -270,7 +270,7 @@ static void append_hooks(char **text, const rf_node_model *model)
                     "        iifname " PORTS " drop\n    }\n"
                     "\n    chain output {\n"
                     "        type filter hook output priority filter; policy accept;\n");
-    if (uplink) /* the bridge has the card's hardware address (postinstall/network/bridge.c) */
+    if (uplink) /* the bridge has the card's hardware address (postinstall/uplink/bridge.c) */
         rf_append(text, "        ether saddr %s ether type arp add @lan_node { arp saddr ip }\n", model->uplink_mac);
     rf_append(text, "        oifname " PORTS " drop\n    }\n");
 }

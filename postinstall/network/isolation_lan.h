@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * The part of the packet filter for guests in the customer's own networks (postinstall/network/bridge.h), where they meet hosts that nobody here
+ * The part of the packet filter for guests in the customer's own networks (postinstall/uplink/bridge.h), where they meet hosts that nobody here
  * knows. Their ports are isolated, as in the node's network: two guests do not meet at the bridge. At each port:
  *
  *   - out of the guest: its own hardware address; a fixed address only that one; by DHCP one address at a time, none that is

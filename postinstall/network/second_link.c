@@ -3,8 +3,8 @@
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
-#include "postinstall/network/card.h"
 #include "postinstall/network/service.h"
+#include "postinstall/uplink/card.h"
 
 #include <string.h>
 

@@ -30,17 +30,17 @@
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/record.h"
-#include "postinstall/network/bridge.h"
 #include "postinstall/network/cluster_steps.h"
 #include "postinstall/network/firewall.h"
 #include "postinstall/network/http_proxy.h"
 #include "postinstall/network/isolation.h"
 #include "postinstall/network/proxy.h"
-#include "postinstall/network/uplink.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/node/upkeep_plan.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/uplink.h"
 
 const char *rf_domain_state_name(int state)
 {

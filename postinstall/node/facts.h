@@ -4,7 +4,7 @@
  *
  *   {"kvm": true, "kvm_reason": null, "emulated": false (base/core/kvm.h; not in tests),
  *    "files": {"/etc/nftables.conf": SHA-256, …}, "admins": {NAME: {"keys": SHA-256, "handed_over", "ours": true}},
- *    "addresses": {GUEST: "10.20.0.10"}, "past": {GUEST: {"recipe", "zone"}}, "bridges": {NAME: DIGEST}, "uplink": postinstall/network/uplink.h, "host": postinstall/host/host.h, "ca": true, "vpn": DIGEST, "network": {"xml": …, "active": true, "autostart": true}, "pool": {"active": true, "autostart": true},
+ *    "addresses": {GUEST: "10.20.0.10"}, "past": {GUEST: {"recipe", "zone"}}, "bridges": {NAME: DIGEST}, "uplink": postinstall/uplink/uplink.h, "host": postinstall/host/host.h, "ca": true, "vpn": DIGEST, "network": {"xml": …, "active": true, "autostart": true}, "pool": {"active": true, "autostart": true},
  *    "guests": {NAME: {"uuid", "state", "digest", "tuning", "disk", "autostart", "settled", "healthy", "configured", "programs", "refused",
  *                "shut": true where somebody shut it down (postinstall/libvirt/off.h)}},
  *    "unattended": true where no person asks (not recorded: whoever plans says so), "skip_unhealthy" likewise}

@@ -139,7 +139,7 @@ static void add_retired(rf_node_model *model, const json_t *facts)
     }
 }
 
-/* Another one that the profile names is not taken as long as this one is the way out (postinstall/network/uplink.c). */
+/* Another one that the profile names is not taken as long as this one is the way out (postinstall/uplink/uplink.c). */
 static char *uplink_mac(const rf_profile *profile, const json_t *facts)
 {
     const json_t *uplink = json_object_get(facts, "uplink");

@@ -3,7 +3,7 @@
 #include "profiles/schema/patterns.h"
 
 #include "base/core/memory.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 #include "profiles/values/timezone.h"
 #include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/text.h"

@@ -6,7 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "profiles/schema/schema.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 #include "profiles/yaml/yaml.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 /* Rules between fields. */
 #include "base/core/memory.h"
 #include "profiles/schema/rule.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 #include "profiles/values/system_names.h"
 #include "profiles/yaml/suggest.h"
 

@@ -30,7 +30,7 @@ FOLDERS = {
     "profiles": "yaml values schema .",
     "raid": "inventory disk array volume pool .",
     "image": "rootfs medium cache builder",
-    "postinstall": "probe catalog storage model secrets network host libvirt libvirt/storage health guest cluster "
+    "postinstall": "probe catalog storage model secrets uplink network host libvirt libvirt/storage health guest cluster "
                    "ceph sharing admission ha move backup restore import replication recovery harden monitor "
                    "update office node operations .",
     "installer": "run system boot status deploy engine jobs rpc document proxmox live remote fleet "

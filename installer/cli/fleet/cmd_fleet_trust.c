@@ -3,7 +3,7 @@
 #include "installer/cli/fleet/fleet_command.h"
 #include "installer/fleet/call.h"
 #include "installer/fleet/trust.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <errno.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 #include "installer/run/audit_delivery.h"
 #include "installer/run/audit_log.h"
 #include "installer/run/audit_unwritten.h"
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include <fnmatch.h>
 #include <string.h>

@@ -4,10 +4,10 @@
 #include "base/core/paths.h"
 #include "installer/cli/frame.h"
 #include "installer/run/live_network.h"
-#include "postinstall/network/stand_in.h"
-#include "postinstall/network/uplink_change.h"
-#include "postinstall/network/uplink_config.h"
-#include "postinstall/network/uplink_select.h"
+#include "postinstall/uplink/stand_in.h"
+#include "postinstall/uplink/uplink_change.h"
+#include "postinstall/uplink/uplink_config.h"
+#include "postinstall/uplink/uplink_select.h"
 
 #include <string.h>
 

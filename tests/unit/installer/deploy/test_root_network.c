@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/deploy/root_network.h"
-#include "postinstall/network/bridge.h"
+#include "postinstall/uplink/bridge.h"
 #include "tests/unit/installer/deploy.h"
 
 #define ROOT "target/system/roots/1"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/document/dns.h"
+#include "installer/status/dns.h"
 
 #include "base/core/memory.h"
-#include "postinstall/network/net_state.h"
+#include "postinstall/uplink/net_state.h"
 
 #include <string.h>
 #include <strings.h>

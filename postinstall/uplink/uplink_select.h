@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "postinstall/network/uplink_activate.h"
+#include "postinstall/uplink/uplink_activate.h"
 
 /* Whether there is anything to select: the files are automatic, and name a NIC or match more than one. */
 bool rf_uplink_needs_selection(const rf_node_model *node, const struct rf_uplink_files *files);

@@ -7,7 +7,7 @@
  * refused, and where the way out is gone afterwards all is taken back.
  *
  * Over the uplink: the bridge holds the node's own addresses, and only the installation creates it. Later the step only
- * checks that it exists. Changes of its addresses or its NIC belong to step `uplink` (postinstall/network/uplink.h).
+ * checks that it exists. Changes of its addresses or its NIC belong to step `uplink` (postinstall/uplink/uplink.h).
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* networkd's files for bridges, and networkd. */
-#include "postinstall/network/bridge.h"
+#include "postinstall/uplink/bridge.h"
 
 #include "base/core/digest.h"
 #include "base/core/file.h"
@@ -9,8 +9,8 @@
 #include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/network/card.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/card.h"
+#include "postinstall/uplink/uplink_config.h"
 
 #include <errno.h>
 #include <string.h>

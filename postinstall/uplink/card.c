@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Reading /sys/class/net and /proc/net. */
-#include "postinstall/network/card.h"
+#include "postinstall/uplink/card.h"
 
 #include "base/core/file.h"
 #include "base/core/listing.h"

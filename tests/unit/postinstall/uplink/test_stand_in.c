@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* A node that starts with other cards than its profile names. */
 #include "base/core/paths.h"
-#include "postinstall/network/bridge.h"
-#include "postinstall/network/stand_in.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/stand_in.h"
 #include "tests/unit/postinstall/cards.h"
 
 #define NEW_MAC "52:54:00:00:00:01"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/network/uplink_files.h"
+#include "postinstall/uplink/uplink_files.h"
 
 #include "base/core/config_file.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "postinstall/network/bridge.h"
-#include "postinstall/network/stand_in.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/stand_in.h"
 
 #include <string.h>
 

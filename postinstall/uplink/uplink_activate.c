@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/network/uplink_activate.h"
+#include "postinstall/uplink/uplink_activate.h"
 
 #include "base/core/config_file.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/network/card.h"
-#include "postinstall/network/net_state.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/card.h"
+#include "postinstall/uplink/net_state.h"
+#include "postinstall/uplink/uplink_config.h"
 
 #include <signal.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/network/net_state.h"
+#include "postinstall/uplink/net_state.h"
 
 #include "base/core/memory.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/uplink_config.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/network/uplink.h"
+#include "postinstall/uplink/uplink.h"
 
 #include "base/core/config_file.h"
 #include "base/core/file.h"
@@ -8,11 +8,11 @@
 #include "base/core/listing.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "postinstall/network/bridge.h"
-#include "postinstall/network/card.h"
-#include "postinstall/network/stand_in.h"
-#include "postinstall/network/uplink_change.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/card.h"
+#include "postinstall/uplink/stand_in.h"
+#include "postinstall/uplink/uplink_change.h"
+#include "postinstall/uplink/uplink_config.h"
 #include "profiles/schema/uplink.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* SSH public keys: checked as far as can be told without using them. */
-#include "profiles/schema/sshkey.h"
+#include "profiles/values/sshkey.h"
 
 #include "base/core/memory.h"
 #include "profiles/values/spelling.h"

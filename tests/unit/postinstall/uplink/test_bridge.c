@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* networkd's files, and what is refused. The kernel's files lie below the fixture's root; a runner of ours plays networkd. */
-#include "postinstall/network/bridge.h"
+#include "postinstall/uplink/bridge.h"
 #include "tests/unit/postinstall/cards.h"
 
 static void open_machine(struct fixture *fixture)

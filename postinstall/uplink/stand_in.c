@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/network/stand_in.h"
+#include "postinstall/uplink/stand_in.h"
 
 #include "base/core/file.h"
 #include "base/core/installed.h"
@@ -7,10 +7,10 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
-#include "postinstall/network/bridge.h"
-#include "postinstall/network/card.h"
-#include "postinstall/network/uplink_activate.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/card.h"
+#include "postinstall/uplink/uplink_activate.h"
+#include "postinstall/uplink/uplink_config.h"
 #include "profiles/values/spelling.h"
 #include "profiles/yaml/yaml.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The profile names another card than networkd's files. */
-#include "postinstall/network/bridge.h"
-#include "postinstall/network/stand_in.h"
-#include "postinstall/network/uplink.h"
 #include "postinstall/plan.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/stand_in.h"
+#include "postinstall/uplink/uplink.h"
 #include "tests/unit/postinstall/cards.h"
 
 #define NEW_MAC "52:54:00:00:00:01"

@@ -17,7 +17,7 @@ enum rf_uplink_file {
     RF_FILE_VLAN,
     RF_FILE_OTHER_NICS, /* DHCP without a default route; present if the uplink's NIC was selected automatically */
     RF_FILE_NIC,
-    RF_FILE_FALLBACK_BRIDGE, /* postinstall/network/stand_in.h */
+    RF_FILE_FALLBACK_BRIDGE, /* postinstall/uplink/stand_in.h */
     RF_FILE_FALLBACK_NIC,
     RF_FILE_LIVE,          /* the live system's initial DHCP on every NIC */
     RF_FILE_BOOT_ARGS,     /* the installer's network arguments (profiles/uplink_args.h) */

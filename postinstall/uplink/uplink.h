@@ -8,10 +8,10 @@
 /* What the files below `root` say, for the planner and for `status`; the caller owns it. NULL: there is no uplink of ours.
  *
  *   {"card": "52:54:…" where one is named, "used": the same while the node has its way out by that one,
- *    "instead": "52:54:…" where another stands in for it (postinstall/network/stand_in.h), "bridge": whether the uplink is under a bridge,
+ *    "instead": "52:54:…" where another stands in for it (postinstall/uplink/stand_in.h), "bridge": whether the uplink is under a bridge,
  *    "reload": whether the files were changed and networkd has not been told,
  *    "bond": whether "card" lists a bond's members, "outdated": see rf_uplink_is_outdated(),
- *    "settings", "boot_args": the records of postinstall/network/uplink_files.h} */
+ *    "settings", "boot_args": the records of postinstall/uplink/uplink_files.h} */
 json_t *rf_uplink_facts(const char *root);
 
 /* "the uplink's card … is not in this machine: … stands in …"; NULL: none does. `facts` may be NULL. Pure; the caller frees it. */
@@ -26,7 +26,7 @@ char *rf_uplink_new_settings(const rf_profile *profile, const json_t *facts);
 bool rf_uplink_differs(const rf_profile *profile, const json_t *facts);
 
 /* Argument: rf_node_model. Naming the NIC that is already in use only edits its MAC address in the files. Every other
- * change regenerates them, and is rolled back if the gateway is lost (postinstall/network/uplink_change.h): RF_BAD_MACHINE. */
+ * change regenerates them, and is rolled back if the gateway is lost (postinstall/uplink/uplink_change.h): RF_BAD_MACHINE. */
 extern const struct rf_step_ops rf_step_uplink;
 
 /* The same, but it does not retry settings that were rolled back while the current ones work. */

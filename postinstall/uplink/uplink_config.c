@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The keys are those of systemd.network(5) and systemd.netdev(5). */
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/uplink_config.h"
 
 #include "base/core/config_file.h"
 #include "base/core/ip.h"
 #include "base/core/memory.h"
-#include "postinstall/network/bridge.h"
+#include "postinstall/uplink/bridge.h"
 #include "profiles/schema/uplink.h"
 #include "profiles/uplink_args.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/run/command.h"
 #include "postinstall/model/node.h"
-#include "postinstall/network/uplink_files.h"
+#include "postinstall/uplink/uplink_files.h"
 
 /* The live system runs networkd without D-Bus; its init leaves the process ID here. */
 #define RF_LIVE_NETWORKD_PID "/run/networkd.pid"

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/core/lock.h"
-#include "postinstall/network/uplink_activate.h"
+#include "postinstall/uplink/uplink_activate.h"
 
 /* Waits until no other process is changing the uplink. */
 int rf_uplink_lock(const rf_node_model *node, struct rf_lock *ret_lock, rf_error **err);

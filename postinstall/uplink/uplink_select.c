@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/network/uplink_select.h"
+#include "postinstall/uplink/uplink_select.h"
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/network/card.h"
-#include "postinstall/network/net_state.h"
-#include "postinstall/network/stand_in.h"
-#include "postinstall/network/uplink_config.h"
+#include "postinstall/uplink/card.h"
+#include "postinstall/uplink/net_state.h"
+#include "postinstall/uplink/stand_in.h"
+#include "postinstall/uplink/uplink_config.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 /* Generates the uplink's networkd files: NIC, then bond and VLAN or a bridge, then the addresses. All pure. */
 #pragma once
 
-#include "postinstall/network/uplink_files.h"
+#include "postinstall/uplink/uplink_files.h"
 
 /* Routes that other NICs learn by DHCP have this metric. */
 #define RF_OTHER_NIC_METRIC 4096

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/network/uplink_change.h"
+#include "postinstall/uplink/uplink_change.h"
 
 #include "base/core/config_file.h"
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/model/record.h"
-#include "postinstall/network/bridge.h"
-#include "postinstall/network/card.h"
-#include "postinstall/network/stand_in.h"
-#include "postinstall/network/uplink_config.h"
-#include "postinstall/network/uplink_select.h"
+#include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/card.h"
+#include "postinstall/uplink/stand_in.h"
+#include "postinstall/uplink/uplink_config.h"
+#include "postinstall/uplink/uplink_select.h"
 
 #include <string.h>
 
