@@ -23,6 +23,7 @@
 #include "postinstall/network/isolation.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/proxy.h"
+#include "postinstall/network/public_step.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/node/upkeep_plan.h"
@@ -33,6 +34,7 @@
 #include "postinstall/secrets/handover.h"
 #include "postinstall/uplink/bridge.h"
 #include "postinstall/uplink/uplink.h"
+#include "profiles/schema/public.h"
 
 #include <string.h>
 
@@ -132,7 +134,8 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
     step->done = network_done(model, facts);
     rf_autofree char *isolation = rf_isolation_text(model);
     step = rf_plan_add(plan, &rf_step_isolation, model, RF_PHASE_NODE, "isolation",
-                       "Isolate the guests from each other, except for their service ports");
+                       "Isolate the guests from each other, except for their service ports%s",
+                       rf_profile_has_public(model->profile) ? ", and forward their public ports" : "");
     step->done = same_digest(json_object_get(files, RF_ISOLATION_FILE), isolation);
     step = rf_plan_add(plan, &rf_step_pool, model, RF_PHASE_NODE, "pool/" RF_POOL_NAME,
                        "Create the storage pool for guest disks");
@@ -354,6 +357,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
         rf_pool_unmounted_plan_add(model, plan);
         return;
     }
+    rf_public_plan_add(model, facts, plan);
     rf_autofree bool *added = rf_alloc((model->guests_count + 1) * sizeof(*added));
     for (size_t i = 0; i < model->guests_count; i++)
         add_guest(model, model->guests[i].asked->name, facts, added, plan);

@@ -31,7 +31,7 @@
     X(guest_screen) X(guest_console) X(guest_start) X(guest_shutdown) X(guest_reboot) X(guest_snapshot) \
     X(guest_rollback) X(guest_upgrade) X(guest_export) X(guest_inspect) X(guest_import) X(guest_cdrom) \
     X(guest_enroll_keys) X(guest_clone) X(guest_resize) X(guest_delete) X(guest_abandon) X(guest_move) \
-    X(guest_replicate) X(guest_failover) X(guest_recover) X(guest_routes) \
+    X(guest_replicate) X(guest_failover) X(guest_recover) X(guest_routes) X(public_network) \
     X(secrets_show) X(vpn_show) X(vpn_revoke) X(totp_show) X(user_list) X(user_add) X(user_import) X(user_set) \
     X(user_rename) X(user_disable) X(user_enable) X(user_reset) X(user_unlock) X(user_retire) X(group_list) \
     X(group_add) X(group_remove) X(mail_login) X(mail_test) X(directory_login) X(admin_revoke) X(staff_password) \

@@ -34,6 +34,8 @@ static void append_guests(char **text, const rf_profile *profile)
             rf_append(text, ", created on %s", guest->node);
         if (guest->replicate.to)
             rf_append(text, ", replicated to %s", guest->replicate.to);
+        for (size_t i = 0; i < guest->public.ports_count; i++)
+            rf_append(text, "%s%s", i ? " " : ", public ports ", guest->public.ports[i].port);
         if (guest->state == RF_STATE_STOPPED)
             rf_append(text, ", stopped");
         if (profile->backup.repository && rf_guest_has_backup_policy(guest)) {
@@ -102,6 +104,10 @@ static void append_guest_steps(char **text, const rf_node_model *model)
                       guest->asked->name);
         if (guest->published)
             rf_append(text, "  - Point the DNS name %s to the node.\n", guest->published);
+        if (guest->asked->public.address || guest->asked->public.address6)
+            rf_append(text,
+                      "  - Have the provider route the public address of %s to the node, and set its PTR record.\n",
+                      guest->asked->name);
         mail |= rf_guest_sends_mail(guest) && model->profile->mail.user;
     }
     if (mail)

@@ -4,6 +4,7 @@
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "installer/status/dns.h"
+#include "installer/status/exposure.h"
 #include "installer/system/host_keys.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/drives.h"
@@ -13,6 +14,7 @@
 #include "postinstall/network/front.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/network/vpn_sites.h"
+#include "postinstall/uplink/links.h"
 #include "profiles/schema/level.h"
 #include "profiles/schema/patterns_cluster.h"
 #include "profiles/values/sshkey.h"
@@ -326,10 +328,11 @@ json_t *rf_document_facts(const rf_node_model *model, const rf_machine *machine,
     json_t *guests = json_array();
     for (size_t i = 0; i < model->guests_count; i++)
         json_array_append_new(guests, guest_facts(&model->guests[i]));
-    return json_pack("{s:b,s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:s,s:o,s:o,s:o}", "preview", preview, "customer",
+    return json_pack("{s:b,s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:s,s:o,s:o,s:o,s:o,s:o}", "preview", preview, "customer",
                      customer ? customer : rf_profile_identity(profile), "date", date, "version", RF_VERSION, "node",
                      node_facts(model, preview), "hardware", hardware_facts(profile, machine ?: &unknown), "guests",
-                     guests, "dns", rf_document_dns(model, machine, is_front(model, preview)), "tls",
-                     profile->access.tls == RF_TLS_OWN ? "own" : "acme", "vpn", vpn_facts(model), "backup",
-                     backup_facts(profile), "office", office_facts(model));
+                     guests, "dns", rf_dns_records(model, machine ? machine->network : NULL, is_front(model, preview)),
+                     "tls", profile->access.tls == RF_TLS_OWN ? "own" : "acme", "vpn", vpn_facts(model), "backup",
+                     backup_facts(profile), "office", office_facts(model), "exposed", rf_exposure(model), "links",
+                     rf_links_json(profile));
 }

@@ -56,6 +56,23 @@ static const struct rf_html_field dns_columns[] = {
     {"Value", "Wert", "`{value}`"},
     {0},
 };
+static const struct rf_html_field exposed_columns[] = {
+    {"Service", "Dienst", "{service}"},
+    {"Guest", "Gast", "{guest}"},
+    {"Own address", "Eigene Adresse", "`{addresses}`"},
+    {"Ports", "Ports", "{ports}"},
+    {"Guest's port", "Port des Gastes", "{to}"},
+    {"Only from", "Nur von", "{from}"},
+    {0},
+};
+static const struct rf_html_field link_columns[] = {
+    {"Storage link", "Speichernetz", "{name}"},
+    {"Address", "Adresse", "`{address}`"},
+    {"MAC address", "MAC-Adresse", "`{mac}`"},
+    {"VLAN", "VLAN", "{vlan}"},
+    {"MTU", "MTU", "{mtu}"},
+    {0},
+};
 static const struct rf_html_field hardware_fields[] = {
     {"Vendor", "Hersteller", "{vendor}"},
     {"Model", "Modell", "{product}"},
@@ -161,6 +178,33 @@ static void dns(struct rf_html *html, const json_t *facts)
         rf_html_element(html, "p", vpn, "The VPN needs UDP port {port}.", "Das VPN benötigt den UDP-Port {port}.");
 }
 
+static void exposed(struct rf_html *html, const json_t *facts)
+{
+    const json_t *rows = json_object_get(facts, "exposed");
+    bool mail = false;
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        mail |= rf_json_contains(json_object_get(json_array_get(rows, i), "ports"), "tcp/25");
+    rf_html_element(html, "h2", NULL, "Reachable from the internet", "Aus dem Internet erreichbar");
+    rf_html_table(html, exposed_columns, rows);
+    rf_html_element(
+        html, "p", NULL,
+        "A service without an address of its own uses the server's. One without sources is open to "
+        "everyone.",
+        "Ein Dienst ohne eigene Adresse nutzt die des Servers. Ein Dienst ohne Quellen ist für alle offen.");
+    if (rf_json_find(json_object_get(facts, "dns"), "type", "PTR"))
+        rf_html_element(html, "p", NULL,
+                        "Set the PTR records in the provider's panel. Have the guests' addresses routed to this "
+                        "server, and order no virtual MAC address for them.",
+                        "Setzen Sie die PTR-Einträge beim Provider. Lassen Sie die Adressen der Gäste zu diesem Server "
+                        "routen, und bestellen Sie dafür keine virtuelle MAC-Adresse.");
+    if (mail)
+        rf_html_element(html, "p", NULL,
+                        "A mail server also needs MX and SPF records. Many providers block outgoing port 25 until you "
+                        "ask them to open it.",
+                        "Ein Mailserver braucht außerdem MX- und SPF-Einträge. Viele Provider sperren den ausgehenden "
+                        "Port 25, bis Sie die Freigabe beantragen.");
+}
+
 static void guest_notes(struct rf_html *html, const json_t *guest)
 {
     if (json_array_size(json_object_get(guest, "workers")))
@@ -261,10 +305,12 @@ char *rf_document_page(const json_t *facts, enum rf_language language)
                     "Schlüssel.");
     applications(&html, facts);
     dns(&html, facts);
+    exposed(&html, facts);
     rf_document_clients(&html, facts);
     rf_document_office(&html, facts);
     guests(&html, facts);
     hardware(&html, json_object_get(facts, "hardware"));
+    rf_html_table(&html, link_columns, json_object_get(facts, "links"));
     administration(&html, json_object_get(facts, "node"));
     rf_document_recovery(&html, facts);
     rf_html_raw(&html, "</body>\n</html>\n");

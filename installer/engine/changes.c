@@ -8,6 +8,7 @@
 #include "postinstall/model/record.h"
 #include "postinstall/probe/probe.h"
 #include "profiles/diff.h"
+#include "profiles/schema/public.h"
 
 #include <fnmatch.h>
 #include <string.h>
@@ -96,10 +97,10 @@ static const char *effect_of(const struct change *change)
         {"guests#.@(cores|memory|mac|bridge|vlan)", "restart"},
         {"guests#.start_after", "next-start"},
         {"guests#.@(pool|node|data_disks#.pool)", "creation"},
-        {"guests#.@(ha|lan.address|lan.gateway|directory|joins)", "steps"},
+        {"guests#.@(ha|ipv6|lan.address|lan.gateway|directory|joins)", "steps"},
         {"@(backup|guests#.backup)?(.*)", "backup"},
         {"@(requires|node.restore|delivery|proxmox).*", "installation"},
-        {"@(storage|cluster|network.uplink|network.bridges#).*", "steps"},
+        {"@(storage|cluster|network.uplink|network.bridges#|network.links#).*", "steps"},
     };
     if (!change->was != !change->is)
         return change->is ? "create" : "retire";
@@ -178,6 +179,28 @@ static bool opens_port(const struct change *change, const char *name, const stru
     return matches(change, from) && (change->now || !is->from.count) && admits_more(&was->from, &is->from);
 }
 
+static bool forwarded_before(const struct rf_guest *was, const struct rf_guest *is, const struct rf_public_port *port)
+{
+    for (size_t i = 0; was && i < was->public.ports_count; i++) {
+        const struct rf_public_port *old = &was->public.ports[i];
+        if (rf_same(old->port, port->port) && old->to == port->to &&
+            !admits_more(rf_public_sources(was, old), rf_public_sources(is, port)))
+            return true;
+    }
+    return false;
+}
+
+static bool exposes_guest(const struct change *change)
+{
+    const struct rf_guest *was = change->was, *is = change->is;
+    if (!is || !matches(change, "guests#.public.@(from|ports)*"))
+        return false;
+    for (size_t i = 0; i < is->public.ports_count; i++)
+        if (!forwarded_before(was, is, &is->public.ports[i]))
+            return true;
+    return was && admits_more(&was->public.from, &is->public.from);
+}
+
 static bool widens_access(const struct change *change)
 {
     /* Any new value of these keys admits somebody. */
@@ -190,7 +213,7 @@ static bool widens_access(const struct change *change)
     if (change->now && !reorders && strcmp(change->now, "(empty)") != 0 &&
         (matches(change, grants) || matches(change, exposes)))
         return true;
-    return opens_port(change, "ssh", &before->access.ssh, &after->access.ssh) ||
+    return exposes_guest(change) || opens_port(change, "ssh", &before->access.ssh, &after->access.ssh) ||
            opens_port(change, "cockpit", &before->access.cockpit, &after->access.cockpit) ||
            (matches(change, "access.cockpit.totp") && before->access.cockpit_totp && !after->access.cockpit_totp) ||
            (matches(change, "access.staff#.role") && rf_same(change->now, "operator")) ||

@@ -28,6 +28,21 @@ CHECK(network_down)
         finding->message = rf_format("network: %s", rf_json_field(item, "problem"));
 }
 
+CHECK(public_unreachable)
+{
+    finding->delay = CONFIRM_SECONDS;
+    if (rf_json_string(item, "public_problem"))
+        finding->message = rf_format("public ports or the guests' IPv6 do not work: %s; run 'sudo richtfest apply "
+                                     "--node'",
+                                     rf_json_field(item, "public_problem"));
+}
+
+CHECK(link_down)
+{
+    if (rf_json_string(item, "problem"))
+        finding->message = rf_format("link %s: %s", rf_json_field(item, "name"), rf_json_field(item, "problem"));
+}
+
 CHECK(membership_unconfirmed)
 {
     if (rf_json_false(item, "healthy"))
@@ -317,6 +332,8 @@ CHECK(heartbeat_failed)
 
 const struct rf_check rf_checks[] = {
     {"network", "network", NULL, network_down, .fails = true, .summary = "the network", .event = true},
+    {"public", "network", NULL, public_unreachable, .fails = true, .summary = "the public ports", .event = true},
+    {"link/*", "network.links", "name", link_down, .fails = true, .summary = "link *", .event = true},
     {"cluster", "cluster", NULL, membership_unconfirmed, .fails = true, .summary = "the cluster membership"},
     {"cluster/*", "cluster.peers", "node", member_unreachable, .event = true},
     {"cluster-profile", "cluster", .list = "profile_problems", .event = true},

@@ -15,6 +15,7 @@
 #include "installer/run/keep_profile.h"
 #include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
+#include "installer/status/exposure.h"
 #include "installer/status/fallen.h"
 #include "installer/status/last_run.h"
 #include "installer/status/md_news.h"
@@ -164,6 +165,7 @@ static void add_modelled(json_t *report, rf_runner *runner, enum rf_report_depth
     if (!node.model)
         return;
     rf_cluster_network_status(node.model, runner, json_object_get(report, "network"));
+    rf_exposure_status_add(json_object_get(report, "network"), node.model, runner, depth != RF_REPORT_WATCHED);
     rf_pools_check_failover(json_object_get(report, "pools"), node.model);
     add_if_any(report, "ha", rf_ha_problems(node.model, runner, time(NULL)));
     add_if_any(report, "operations", rf_activity_status(node.model, time(NULL)));

@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "postinstall/model/node.h"
 #include "postinstall/uplink/net_state.h"
+#include "profiles/schema/public.h"
 #include "profiles/schema/uplink.h"
 
 #include <string.h>
@@ -171,6 +172,40 @@ static void check_sites(const struct check *check)
     }
 }
 
+/* The profile does not know an address that comes by DHCP. The guests' own are on lo. */
+static void check_public_address(const struct check *check, size_t index, enum rf_family family)
+{
+    const json_t *network = check->machine->network;
+    const char *address = rf_public_address(check->profile, &check->profile->guests[index], family);
+    rf_autofree char *key = rf_format("guests[%zu].public.address%s", index, family == RF_IPV6 ? "6" : "");
+    bool taken = rf_ip_equal(address, rf_json_string(rf_net_default_route(network, NULL, family), "gateway"));
+    size_t at = 0;
+    for (const json_t *entry; (entry = rf_net_next_address(network, NULL, &at));)
+        taken |= rf_json_true(entry, "dynamic") && rf_ip_equal(address, rf_json_string(entry, "address"));
+    if (taken)
+        rf_profile_problem(check->profile, check->errors, key,
+                           "%s is the node's own address or its gateway, and the node would become unreachable; remove "
+                           "this key to forward the node's ports",
+                           address);
+}
+
+static void check_links(const struct check *check)
+{
+    const json_t *network = check->machine->network;
+    const char *gateway = rf_json_string(rf_net_default_route(network, NULL, RF_IPV4), "gateway");
+    rf_problems *list = check->stage == RF_PREFLIGHT_NEW_PROFILE ? check->errors : check->fatal;
+    for (size_t i = 0; i < check->profile->network.links_count; i++) {
+        const struct rf_storage_link *link = &check->profile->network.links[i];
+        rf_autofree char *key = rf_format("network.links[%zu].address", i);
+        rf_autofree char *mac = rf_format("network.links[%zu].mac", i);
+        if (check->machine->environment != RF_ENV_NODE && check->machine->nics_count)
+            check_mac(check, mac, link->mac);
+        if (!check->uplink->gateway && rf_ip_overlap(link->address, gateway))
+            rf_profile_problem(check->profile, list, key,
+                               "its network contains the node's gateway %s; choose another network", gateway);
+    }
+}
+
 static void check_kvm(const struct check *check)
 {
     const rf_machine *machine = check->machine;
@@ -193,6 +228,11 @@ void rf_preflight(const rf_profile *profile, const rf_machine *machine, enum rf_
     check_subnet(&check, "network.guests.subnet", profile->network.guests.subnet, profile->guests_count);
     check_subnet(&check, "access.vpn.subnet", profile->access.vpn.subnet, profile->access.vpn.peers_count);
     check_sites(&check);
+    check_links(&check);
+    for (size_t i = 0; i < profile->guests_count; i++) {
+        check_public_address(&check, i, RF_IPV4);
+        check_public_address(&check, i, RF_IPV6);
+    }
     if (machine->environment == RF_ENV_NODE) /* step `uplink` and `status` cover the rest */
         return;
     if (check_nics(&check) && is_managed(machine))

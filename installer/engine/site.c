@@ -248,6 +248,17 @@ static bool waits_for_pool(const struct rf_step *step)
     return step->after && rf_starts_with(step->after, "pool/");
 }
 
+/* A pool's server may be on a link that step `uplink`, which is among the first `before` steps, is about to add. */
+static void wait_for_links(rf_plan *plan, size_t before, size_t first)
+{
+    bool changes = false;
+    for (size_t i = 0; i < before; i++)
+        changes |= rf_same(plan->steps[i].id, "uplink");
+    for (size_t i = first; changes && i < plan->count; i++)
+        if (!plan->steps[i].after)
+            rf_step_after(&plan->steps[i], "uplink", true);
+}
+
 /* Their lanes run beside the guests', and a step can wait only for an earlier one. */
 static void add_pool_steps(struct rf_site *site, const rf_profile *profile, const rf_machine *machine,
                            const struct rf_site_options *options)
@@ -260,7 +271,10 @@ static void add_pool_steps(struct rf_site *site, const rf_profile *profile, cons
         first++;
     rf_pool_steps(&site->pools, machine, options->unattended && profile->storage.replace == RF_REPLACE_ASK, site->plan,
                   &site->waiting);
+    const size_t connecting = site->plan->count;
     rf_pool_connect_steps(profile, json_object_get(machine->node, "pools"), site->plan);
+    if (profile->network.links_count)
+        wait_for_links(site->plan, first, connecting);
     for (size_t moved = first; moved < end; moved++)
         rf_plan_to_end(site->plan, first);
 }

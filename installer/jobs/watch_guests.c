@@ -18,6 +18,7 @@
 #include "postinstall/monitor/load.h"
 #include "postinstall/monitor/load_history.h"
 #include "postinstall/network/protected.h"
+#include "postinstall/network/public_network.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/office/vpn_users.h"
@@ -114,8 +115,11 @@ int rf_watch_guests(rf_error **err)
     rf_pool_record_zfs(node.profile);
     rf_pool_upkeep(node.model);
     rf_answers_expire(node.model);
-    if (alone)
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (alone) {
         rf_protected_refresh(node.model);
+        rf_public_network_sync("", runner, NULL); /* what it cannot repair raises the alert `public` */
+    }
     rf_autojson json_t *news = NULL;
     const int judged = rf_watch_judge(node.model, alone, &news, err);
     if (judged <= 0)
@@ -127,7 +131,6 @@ int rf_watch_guests(rf_error **err)
     rf_autojson json_t *load = rf_load_sample(node.model, NULL); /* a failure only leaves a gap in the graphs */
     if (load)
         rf_load_record(node.model, load, NULL);
-    rf_autorunner rf_runner *runner = rf_runner_real();
     json_decref(rf_enforce_here(node.model, runner, false));
     rf_condition_check_all(node.model);
     return alone ? maintain(node.model, err) : 0;

@@ -143,9 +143,9 @@ static void warn_combinations(const rf_node_model *model, rf_problems *warnings)
          "with `automatic: false`, the node installs no updates to reboot for"},
         {cluster && !has_founder(profile), "cluster.id",
          "is no id in `nodes`, so no node founds this cluster; for a new one, use the first node's id"},
-        {cluster && (rf_node_published(model) || vpn) && !profile->cluster.front.switch_url, "cluster.front.switch_url",
-         "is not set, so outside HTTPS and VPN access does not fail over; update DNS yourself when the front role "
-         "moves"},
+        {cluster && rf_node_needs_front(model) && !profile->cluster.front.switch_url, "cluster.front.switch_url",
+         "is not set, so outside HTTPS and VPN access does not fail over, nor do public ports; update DNS or the "
+         "provider's routing yourself when the front role moves"},
         {cluster && vpn && !profile->access.vpn.endpoint, "access.vpn.endpoint",
          "is not set, so VPN peers are tied to one node; set it to a name that follows the front role"},
     };
@@ -247,6 +247,7 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
     warn_relay_behind_vpn(model->profile, warnings);
     warn_combinations(model, warnings);
     rf_warn_bridged(model, warnings);
+    rf_warn_public(model, warnings);
     rf_warn_peer_users(model, warnings);
     rf_warn_unusable_names(model, warnings);
     for (size_t i = 0; i < model->guests_count; i++) {

@@ -8,6 +8,7 @@
 #include "postinstall/model/lan_ports.h"
 #include "profiles/schema/patterns.h"
 #include "profiles/schema/patterns_backup.h"
+#include "profiles/schema/public.h"
 #include "profiles/yaml/node.h"
 #include "profiles/yaml/suggest.h"
 
@@ -31,16 +32,6 @@ static bool has_open_key(const rf_profile *profile, size_t index)
     return open && !rf_node_empty(open);
 }
 
-/* With DHCP on the bridged uplink, the guest is in the node's own network. */
-static bool is_public(const struct rf_node_guest *guest)
-{
-    rf_autofree char *address = rf_guest_lan_address(guest);
-    const char *uplink = guest->node->profile->network.uplink.address;
-    if (address)
-        return rf_ip_is_public(address);
-    return guest->bridge->uplink && !guest->asked->vlan && rf_ip_family(uplink) && rf_ip_is_public(uplink);
-}
-
 static bool opens_all(const struct rf_node_guest *guest)
 {
     for (size_t i = 0; i < guest->asked->lan.open_count; i++)
@@ -58,6 +49,14 @@ static void warn_public(const struct rf_node_guest *guest, const char *key, rf_p
                            "%s has a public address, so `%s` opens its services to the internet; use the VPN, or list "
                            "the ports",
                            guest->asked->name, all ? "all" : RF_OPEN_RECIPE);
+    for (size_t i = 0; i < guest->asked->lan.open_count; i++) {
+        unsigned port;
+        const char *service = rf_private_service(guest->asked, rf_port_span(guest->asked->lan.open[i]), &port);
+        if (service)
+            rf_profile_problem(guest->node->profile, warnings, key,
+                               "%s has a public address, so port %u opens %s to the internet; use the VPN",
+                               guest->asked->name, port, service);
+    }
 }
 
 /* `open: []` says that this is intended. The recipe of a foreign system does not know its services. */
@@ -71,7 +70,7 @@ static void warn_closed(const struct rf_node_guest *guest, size_t index, rf_prob
         rf_profile_problem(profile, warnings, key,
                            "the recipe %s has no ports for direct access, so `recipe` opens none; list the ports",
                            guest->recipe->name);
-    else if (is_public(guest))
+    else if (rf_lan_on_internet(guest))
         warn_public(guest, key, warnings);
     else if (serves_clients(guest) && !has_open_key(profile, index) && !asked->lan.router)
         rf_profile_problem(profile, warnings, key,
@@ -174,6 +173,41 @@ void rf_warn_bridged(const rf_node_model *model, rf_problems *warnings)
         warn_backup_address(&model->guests[i], i, model->profile->backup.copy.repository, warnings);
         warn_own_resolver(&model->guests[i], warnings);
     }
+}
+
+static bool lacks_source(const struct rf_sources *from, unsigned families)
+{
+    unsigned listed = rf_sources_have(from, RF_SOURCE_VPN) ? RF_IPV4 | RF_IPV6 : 0;
+    for (size_t i = 0; i < from->count; i++)
+        listed |= rf_ip_family(from->items[i]);
+    return from->count && !(listed & families);
+}
+
+static void warn_public_guest(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const rf_profile *profile = guest->node->profile;
+    const struct rf_public *public = &guest->asked->public;
+    const unsigned families = rf_public_families(profile, guest->asked);
+    rf_autofree char *key = rf_format("guests[%zu].public", index);
+    if (profile->backup.read_only && (public->ports_count || public->address || public->address6))
+        rf_profile_problem(profile, warnings, key, "its ports and addresses are ignored with `backup.read_only`");
+    if (public->from.count && !guest->published && !public->ports_count)
+        rf_profile_problem(profile, warnings, key, "`from` limits nothing: the guest has neither `host` nor `ports`");
+    if (families == RF_IPV4 && public->address && guest->asked->ipv6)
+        rf_profile_problem(profile, warnings, key, "%s sends IPv6 from the node's address, and receives none; %s",
+                           guest->asked->name,
+                           profile->cluster.id ? "remove `ipv6` from a mail server" : "set `address6`");
+    for (size_t i = 0; families && i < public->ports_count; i++)
+        if (lacks_source(rf_public_sources(guest->asked, &public->ports[i]), families))
+            rf_profile_problem(profile, warnings, key,
+                               "%s is closed: it is forwarded by IPv%d only, and `from` has none",
+                               public->ports[i].port, families == RF_IPV4 ? 4 : 6);
+}
+
+void rf_warn_public(const rf_node_model *model, rf_problems *warnings)
+{
+    for (size_t i = 0; i < model->guests_count; i++)
+        warn_public_guest(&model->guests[i], i, warnings);
 }
 
 struct domain_users {

@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/uplink/net_state.h"
+#include "profiles/schema/public.h"
 
 #include <string.h>
 #include <strings.h>
@@ -66,10 +67,27 @@ static void add_name(json_t *records, const char *name, const struct addresses *
         add_record(records, name, "AAAA", addresses->ipv6);
 }
 
-json_t *rf_document_dns(const rf_node_model *model, const rf_machine *machine, bool front)
+/* A PTR record is set in the provider's panel, which asks for the address. */
+static void add_guest(json_t *records, const struct rf_node_guest *guest, const struct addresses *node)
+{
+    const struct rf_public *public = &guest->asked->public;
+    const unsigned families = rf_public_families(guest->node->profile, guest->asked);
+    const char *name = public->dns_name ?: guest->fqdn, *const own[] = {public->address, public->address6};
+    if (families && public->dns_name && !public->address && !public->address6)
+        add_name(records, name, &(struct addresses){node->ipv4, families & RF_IPV6 ? node->ipv6 : NULL, node->no_ipv4});
+    for (size_t i = 0; families && i < RF_COUNT(own); i++) {
+        rf_autofree char *known = if_public(own[i], i ? RF_IPV6 : RF_IPV4);
+        if (own[i])
+            add_record(records, name, i ? "AAAA" : "A", known);
+        if (known)
+            add_record(records, known, "PTR", name);
+    }
+}
+
+json_t *rf_dns_records(const rf_node_model *model, const json_t *network, bool front)
 {
     RF_CLEANUP(clear)
-    struct addresses own = machine ? in_use(machine->network) : configured(&model->profile->network.uplink);
+    struct addresses own = network ? in_use(network) : configured(&model->profile->network.uplink);
     const struct addresses unknown = {0}, *services = front ? &own : &unknown;
     const char *endpoint = model->profile->access.vpn.endpoint;
     json_t *records = json_array();
@@ -79,5 +97,7 @@ json_t *rf_document_dns(const rf_node_model *model, const rf_machine *machine, b
             add_name(records, model->guests[i].published, services);
     if (rf_node_vpn(model) && endpoint && endpoint[0] != '[' && !rf_ip_family(endpoint))
         add_name(records, endpoint, services);
+    for (size_t i = 0; i < model->guests_count; i++)
+        add_guest(records, &model->guests[i], services);
     return records;
 }

@@ -10,6 +10,7 @@
 #include "postinstall/guest/iso.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/model/description.h"
+#include "postinstall/model/ipv6.h"
 #include "postinstall/secrets/guest_tls.h"
 #include "postinstall/secrets/secret.h"
 
@@ -29,6 +30,17 @@ char *rf_seed_meta_data(const struct rf_node_guest *guest, const char *authority
     return rf_json_text(meta);
 }
 
+/* Our own images configure IPv6 themselves, so that it can be turned on and off later. */
+static void add_ipv6(json_t *interface, const struct rf_node_guest *guest)
+{
+    rf_autofree char *address = rf_guest_foreign(guest) ? rf_guest_address6(guest) : NULL;
+    if (!address)
+        return;
+    json_array_append_new(json_object_get(interface, "addresses"), json_sprintf("%s/128", address));
+    json_array_append_new(json_object_get(interface, "routes"),
+                          json_pack("{s:s,s:s}", "to", "::/0", "via", RF_GUEST_GATEWAY6));
+}
+
 /* The guest that serves the zone asks itself, everybody else asks the node. */
 char *rf_seed_network_config(const struct rf_node_guest *guest)
 {
@@ -41,6 +53,7 @@ char *rf_seed_network_config(const struct rf_node_guest *guest)
     json_object_set_new(interface, "addresses", json_pack("[s]", address));
     json_object_set_new(interface, "routes", json_pack("[{s:s,s:s}]", "to", "0.0.0.0/0", "via", gateway));
     json_object_set_new(interface, "nameservers", json_pack("{s:[s]}", "addresses", resolver));
+    add_ipv6(interface, guest);
     const char *dot = strchr(guest->fqdn, '.');
     if (dot)
         json_object_set_new(json_object_get(interface, "nameservers"), "search", json_pack("[s]", dot + 1));

@@ -12,7 +12,11 @@
 /* Of the guest's description, and how the profile calls it. */
 static const struct {
     const char *key, *name;
-} parts[] = {{"admins", "node.admins"}, {"timezone", "node.timezone"}, {"fqdn", "its FQDN"}, {"lan", "its `lan`"}};
+} parts[] = {{"admins", "node.admins"},
+             {"timezone", "node.timezone"},
+             {"fqdn", "its FQDN"},
+             {"lan", "its `lan`"},
+             {"ipv6", "its `ipv6`"}};
 
 static json_t *wanted(const struct rf_node_guest *guest)
 {

@@ -15,7 +15,7 @@ static const struct rf_cluster_member *recorded(const rf_cluster *cluster)
 
 static bool tied_to_one_node(const rf_node_model *model)
 {
-    return !model->profile->cluster.front.switch_url && (rf_node_published(model) || rf_node_vpn(model));
+    return !model->profile->cluster.front.switch_url && rf_node_needs_front(model);
 }
 
 const struct rf_cluster_member *rf_front_home(const rf_node_model *model)
@@ -61,6 +61,9 @@ static const char *public_name(const rf_node_model *model)
     for (size_t i = 0; i < model->guests_count; i++)
         if (model->guests[i].published)
             return model->guests[i].published;
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++)
+        if (guest->asked->public.dns_name && !guest->asked->public.address)
+            return guest->asked->public.dns_name;
     return model->profile->access.vpn.endpoint;
 }
 

@@ -7,6 +7,7 @@
 #include "postinstall/host/host.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/network/routing.h"
+#include "postinstall/network/vpn.h"
 
 #include <string.h>
 
@@ -87,14 +88,19 @@ static void add_node_names(xmlNode *dns, const rf_node_model *model)
         add_name(dns, address, label);
 }
 
-/* dnsmasq would answer with the addresses of both. It still gets other entries of /etc/hosts from systemd-resolved. */
-static void ignore_hosts_file(xmlNode *root)
+/* With /etc/hosts, dnsmasq would answer with the addresses of both. It still gets other entries of /etc/hosts from systemd-resolved. */
+static void add_dnsmasq_options(xmlNode *root, const rf_node_model *model)
 {
     xmlNode *options = rf_xml_add(root, "options", NULL);
     xmlSetNs(options, xmlNewNs(root, BAD_CAST "http://libvirt.org/schemas/network/dnsmasq/1.0", BAD_CAST "dnsmasq"));
     xmlSetNs(rf_xml_add(options, "option", "value", "no-hosts", NULL), options->ns);
     xmlNode *mark = rf_xml_add(rf_xml_add(root, "metadata", NULL), "dns", "hosts-file", "no", NULL);
     xmlSetNs(mark, xmlNewNs(mark, BAD_CAST "urn:richtfest:network:1", BAD_CAST "richtfest"));
+    if (!rf_vpn_uses_node_dns(model))
+        return;
+    xmlSetNs(rf_xml_add(options, "option", "value", "interface=" RF_VPN_INTERFACE, NULL), options->ns);
+    xmlSetNs(rf_xml_add(options, "option", "value", "no-dhcp-interface=" RF_VPN_INTERFACE, NULL), options->ns);
+    xmlSetProp(mark, BAD_CAST "vpn", BAD_CAST "yes");
 }
 
 /* The last member's pool ends with the broadcast address; in a /27 it holds nothing else. */
@@ -147,7 +153,7 @@ xmlDoc *rf_network_xml(const rf_node_model *model)
         add_node_names(dns, model);
     }
     add_addresses(root, model);
-    ignore_hosts_file(root);
+    add_dnsmasq_options(root, model);
     return document;
 }
 

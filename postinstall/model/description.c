@@ -8,6 +8,7 @@
 #include "base/core/paths.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/drives.h"
+#include "postinstall/model/ipv6.h"
 #include "postinstall/model/lan_ports.h"
 #include "postinstall/model/mail.h"
 #include "postinstall/model/workers.h"
@@ -197,6 +198,9 @@ json_t *rf_description(const struct rf_node_guest *guest)
     json_object_set_new(json, "settings", settings_json(guest));
     if (guest->bridge)
         json_object_set_new(json, "lan", lan_json(guest));
+    rf_autofree char *address6 = rf_guest_address6(guest);
+    if (address6)
+        json_object_set_new(json, "ipv6", json_pack("{s:s,s:s}", "address", address6, "gateway", RF_GUEST_GATEWAY6));
     if (guest->directory)
         json_object_set_new(json, "directory", directory_json(guest));
     rf_autojson json_t *authorities = further_authorities(node);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/model/lan_ports.h"
 
+#include "base/core/ip.h"
 #include "base/core/json.h"
 #include "postinstall/model/directories.h"
 #include "profiles/schema/patterns.h"
@@ -95,4 +96,15 @@ char *rf_lan_registered_address(const struct rf_node_guest *guest)
         rf_own_controller(guest) &&
         (rf_lan_opens_recipe(guest) || (rf_lan_opens_service(guest) && rf_lan_serves_domain(guest->directory)));
     return in_lan ? rf_guest_lan_address(guest) : NULL;
+}
+
+/* With DHCP on the bridged uplink, the guest is in the node's own network. */
+bool rf_lan_on_internet(const struct rf_node_guest *guest)
+{
+    rf_autofree char *address = rf_guest_lan_address(guest);
+    const char *uplink = guest->node->profile->network.uplink.address;
+    if (address)
+        return rf_ip_is_public(address);
+    return guest->bridge && guest->bridge->uplink && !guest->asked->vlan && rf_ip_family(uplink) &&
+           rf_ip_is_public(uplink);
 }

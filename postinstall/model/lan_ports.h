@@ -22,3 +22,6 @@ bool rf_lan_serves_domain(const struct rf_node_guest *controller);
 
 /* The LAN address that a member has in its domain's DNS, which the caller frees; or NULL. */
 char *rf_lan_registered_address(const struct rf_node_guest *guest);
+
+/* Whether the guest has a public address at its bridge. */
+bool rf_lan_on_internet(const struct rf_node_guest *guest);

@@ -9,6 +9,7 @@
 #include "base/core/units.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/record.h"
+#include "profiles/schema/public.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -60,6 +61,11 @@ bool rf_node_published(const rf_node_model *model)
 bool rf_node_vpn(const rf_node_model *model)
 {
     return model->profile->access.vpn.peers_count > 0;
+}
+
+bool rf_node_needs_front(const rf_node_model *model)
+{
+    return rf_node_published(model) || rf_node_vpn(model) || rf_profile_has_public(model->profile);
 }
 
 size_t rf_guest_disk_count(const struct rf_node_guest *guest)

@@ -137,6 +137,10 @@ bool rf_guest_is_local(const struct rf_node_guest *guest);
 bool rf_node_published(const rf_node_model *model);
 bool rf_node_vpn(const rf_node_model *model);
 
+/* Whether anything is served from outside: a public hostname, the VPN, or a public port or address. In a cluster, that
+ * is the front role's work. */
+bool rf_node_needs_front(const rf_node_model *model);
+
 /* Places of one guest; the caller frees them. */
 char *rf_guest_seed_path(const struct rf_node_guest *guest);
 char *rf_guest_artefacts_path(const struct rf_node_guest *guest); /* the drive with what its image lacks */

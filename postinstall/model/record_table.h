@@ -119,8 +119,11 @@ RECORD(RF_REC_STATE_HOLDER, STATE "guest-state.json", 4 * KIB, 0, IF_CHANGED,
        "Which boot environment has libvirt's current state")
 RECORD(RF_REC_UPLINK_ROLLBACK, RF_CONFIG_DIR "/uplink-rollback.json", MIB, 0, STRICT | IF_CHANGED | OPEN_DIRECTORY,
        "The network configuration before an unconfirmed change")
+RECORD(RF_REC_PUBLIC, "/etc/nftables.d/richtfest-public.json", MIB, 1, STRICT | IF_CHANGED | OPEN_DIRECTORY,
+       "The addresses and routes that public guests and guests with IPv6 need")
 
 RECORD(RF_REC_UNSAVED_ALERTS, BOOT "alerts.json", 16 * MIB, 0, IF_CHANGED, "`alerts.json` while its volume is full")
+RECORD(RF_REC_PUBLIC_ACTIVE, BOOT "public.json", MIB, 0, IF_CHANGED, "The part of `richtfest-public.json` in effect")
 RECORD(RF_REC_ANSWERS, BOOT "cluster-answers.json", 4 * MIB, 0, IF_CHANGED, "The other members' last answers")
 RECORD(RF_REC_LOAD, BOOT "load.json", 64 * MIB, 0, 0, "The last sample of the load counters")
 RECORD(RF_REC_PROBE_RESULT, BOOT "probes/*/*.json", MIB, 0, 0, "The last result of a guest's probe")
@@ -153,5 +156,6 @@ RECORD(RF_LOCK_SURVEY, BOOT "backup-survey.lock", 0, 0, LOCK, "The repository's 
 RECORD(RF_LOCK_REVOCATIONS, BOOT "revocations.lock", 0, 0, LOCK, "The list of disabled users")
 RECORD(RF_LOCK_MESH, BOOT "mesh.lock", 0, 0, LOCK, "The cluster's network")
 RECORD(RF_LOCK_UPLINK, BOOT "uplink.lock", 0, 0, LOCK, "The uplink's configuration")
+RECORD(RF_LOCK_PUBLIC, BOOT "public.lock", 0, 0, LOCK, "The public guests' addresses and routes")
 RECORD(RF_LOCK_OWNER, BOOT "pools/*.owner.lock", 0, 0, LOCK | OPEN_DIRECTORY, "A guest's disks in a shared pool")
 /* clang-format on */

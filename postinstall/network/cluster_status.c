@@ -45,9 +45,10 @@ static json_t *problem_of(const rf_node_model *model, rf_runner *runner)
     for (size_t i = 0; i < RF_COUNT(units); i++)
         if (!rf_unit_active(runner, units[i]))
             return json_sprintf("%s is not running; run `richtfest apply --node`", units[i]);
-    if ((rf_node_published(model) || rf_node_vpn(model)) &&
+    if (rf_node_needs_front(model) &&
         rf_run_argv(runner, RF_ARGV("ip", "route", "get", model->cluster->front_address), NULL) < 0)
-        return json_string("no reachable node holds the front role (HTTPS and VPN); see `richtfest status --cluster`");
+        return json_string(
+            "no reachable node holds the front role (HTTPS, VPN and public ports); see `richtfest status --cluster`");
     if (rf_front_switch_pending(model))
         return json_string(
             "cluster.front.switch_url has not confirmed this node; see `journalctl -u " RF_FRONT_SWITCH_UNIT "`");

@@ -5,10 +5,14 @@
 #include "base/core/memory.h"
 #include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/custom_rules.h"
+#include "postinstall/network/ipv6_rules.h"
 #include "postinstall/network/isolation_lan.h"
+#include "postinstall/network/public_rules.h"
 #include "postinstall/network/ruleset.h"
 #include "postinstall/network/sources.h"
+#include "postinstall/network/vpn.h"
 #include "postinstall/network/vpn_sites.h"
+#include "postinstall/uplink/links.h"
 
 /* Nothing comes from a guest's port itself: it has no address, and what its guest says comes in by the bridge. But a bridge hands frames for
  * 01:80:c2:00:00:0e (LLDP) to the port, past every hook of its own (br_handle_frame, net/bridge/br_input.c): one router advertisement
@@ -25,8 +29,7 @@ static const char input[] = "    chain input {\n"
                             "        iif lo accept\n"
                             "        iifname " PORTS " drop\n"
                             "        " RESERVED "\n"
-                            "        ct state vmap { established : accept, related : accept, invalid : drop }\n"
-                            "        iifname \"" RF_NETWORK_BRIDGE "\" goto guests\n";
+                            "        ct state vmap { established : accept, related : accept, invalid : drop }\n";
 
 static const char world[] =
     "        icmp type { echo-request, destination-unreachable, time-exceeded, parameter-problem } accept\n"
@@ -58,22 +61,46 @@ static char *arp(const rf_node_model *model)
                      silent);
 }
 
+/* A host on a storage link may ping the node. It reaches a service only if that service's `from` lists it. */
+static void append_links(char **text, const rf_profile *profile)
+{
+    rf_autofree char *links = rf_links_networks(profile);
+    if (!links)
+        return;
+    if (rf_sources_have_address(&profile->access.ssh.from))
+        rf_append(text, "        ip saddr { %s } tcp dport 22 accept\n", links);
+    if (rf_sources_have_address(&profile->access.cockpit.from))
+        rf_append(text, "        ip saddr { %s } tcp dport 9090 accept\n", links);
+    rf_append(text,
+              "        ip saddr { %s } meta l4proto udp drop comment \"storage links\"\n"
+              "        ip saddr { %s } tcp dport != " RF_METRICS_PORT " drop\n",
+              links, links);
+}
+
 static char *node(const rf_node_model *model)
 {
     bool published = model && rf_node_published(model);
     rf_autofree char *silent = model ? rf_lan_silent(model) : rf_strdup("");
-    char *text = rf_format("%s%s", input, silent);
+    char *text = rf_strdup(input);
+    rf_public_rules_input(&text, model);
+    rf_append(&text, "        iifname \"" RF_NETWORK_BRIDGE "\" goto guests\n%s", silent);
     rf_autofree char *sites = model ? rf_vpn_sites(model->profile) : NULL;
     if (sites) /* `from: [vpn]` means the peers, not a whole office */
         rf_append(&text, "        iifname \"" RF_VPN_INTERFACE "\" ip saddr { %s } drop\n", sites);
     rf_cluster_rules_input(&text, model);
+    if (model)
+        append_links(&text, model->profile);
+    if (model && rf_vpn_uses_node_dns(model))
+        rf_append(&text, "        iifname \"" RF_VPN_INTERFACE "\" meta l4proto { tcp, udp } th dport 53 accept\n");
     rf_append(&text, "%s%s", world, published ? proxy : "");
     if (model && rf_node_vpn(model))
         rf_append(&text, "        udp dport %u accept comment \"WireGuard\"\n", model->profile->access.vpn.port);
     if (model)
         rf_sources_rules(&text, &model->profile->monitoring.metrics_from,
                          "tcp dport " RF_METRICS_PORT " accept comment \"metrics\"");
-    rf_append(&text, "    }\n\n%s%s        drop\n    }\n", guests, published ? proxy : "");
+    rf_append(&text, "    }\n\n%s%s", guests, published ? proxy : "");
+    rf_ipv6_rules_input(&text, model);
+    rf_append(&text, "        drop\n    }\n");
     rf_cluster_rules_node(&text, model);
     return text;
 }

@@ -6,6 +6,7 @@
 #include "base/http/fetch.h"
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/proxy.h"
+#include "profiles/schema/public.h"
 
 enum { SWITCH_SECONDS = 120 }; /* providers take up to a minute to move a failover address */
 
@@ -81,13 +82,20 @@ bool rf_front_switch_pending(const rf_node_model *model)
 static json_t *switch_request(const rf_node_model *model)
 {
     const rf_cluster *cluster = model->cluster;
-    json_t *hostnames = json_array();
-    for (size_t i = 0; i < model->guests_count; i++)
-        if (model->guests[i].published)
-            json_array_append_new(hostnames, json_string(model->guests[i].published));
-    return json_pack("{s:i,s:s,s:s,s:s?,s:o,s:s?}", "format", 1, "cluster", cluster->id, "node", cluster->self->id,
+    json_t *hostnames = json_array(), *addresses = json_array();
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+        const char *own = rf_public_address(model->profile, guest->asked, RF_IPV4),
+                   *name = guest->asked->public.dns_name;
+        if (guest->published)
+            json_array_append_new(hostnames, json_string(guest->published));
+        if (own)
+            json_array_append_new(addresses, json_string(own));
+        else if (name && rf_guest_is_public(model->profile, guest->asked) && !rf_json_contains(hostnames, name))
+            json_array_append_new(hostnames, json_string(name));
+    }
+    return json_pack("{s:i,s:s,s:s,s:s?,s:o,s:s?,s:o}", "format", 1, "cluster", cluster->id, "node", cluster->self->id,
                      "endpoint", cluster->self->endpoint, "hostnames", hostnames, "vpn_endpoint",
-                     model->profile->access.vpn.endpoint);
+                     model->profile->access.vpn.endpoint, "addresses", addresses);
 }
 
 int rf_front_switch(const rf_node_model *model, rf_error **err)

@@ -8,10 +8,14 @@
 #include "postinstall/model/workers.h"
 #include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/directory_rules.h"
+#include "postinstall/network/ipv6_rules.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/protected.h"
+#include "postinstall/network/public_rules.h"
 #include "postinstall/network/ruleset.h"
 #include "postinstall/network/vpn_sites.h"
+#include "postinstall/uplink/links.h"
+#include "profiles/schema/public.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -107,12 +111,27 @@ static void append_between(char **text, const struct rf_node_guest *to)
     }
 }
 
+/* Peers route only the guest subnet through the tunnel, so `from: [vpn]` opens the port on the private address. */
+static void append_public_to_vpn(char **text, const char *from, const struct rf_node_guest *to)
+{
+    static char title[] = "public port";
+    const struct rf_public *public = &to->asked->public;
+    for (size_t i = 0; i < public->ports_count; i++) {
+        const struct rf_port_span span = rf_public_target(&public->ports[i]);
+        const struct rf_recipe_port port = {
+            .protocol = (char *)span.protocol, .port = span.first, .last = span.last, .title = title};
+        if (rf_sources_have(rf_public_sources(to->asked, &public->ports[i]), RF_SOURCE_VPN))
+            append_port(text, from, to, &port, "VPN");
+    }
+}
+
 static void append_vpn(char **text, const char *from, const struct rf_node_guest *to)
 {
     for (size_t i = 0; i < to->recipe->ports_count; i++)
         if (to->recipe->ports[i].to & RF_TO_VPN)
             append_port(text, from, to, &to->recipe->ports[i], "VPN");
     append_open(text, from, to, "VPN");
+    append_public_to_vpn(text, from, to);
 }
 
 static void append_reaches(char **text, const struct rf_node_guest *guest)
@@ -190,6 +209,7 @@ static void append_outward(char **text, const rf_node_model *model)
         rf_append(text, "        iifname \"%s\" oifname \"%s\" accept\n", model->bridges[i].device,
                   model->bridges[i].device);
     rf_append(text, "        meta mark " CUSTOM_MARK " accept comment \"custom rules\"\n"
+                    "        iifname " BRIDGE " ct state invalid drop comment \"would leave without NAT\"\n"
                     "        iifname " LIBVIRT_BRIDGES " goto outward\n"
                     "        oifname " LIBVIRT_BRIDGES " accept\n"
                     "    }\n\n"
@@ -197,7 +217,19 @@ static void append_outward(char **text, const rf_node_model *model)
                     "        ip daddr 169.254.0.0/16 reject with icmp admin-prohibited comment \"link-local\"\n"
                     "        ip daddr . tcp dport @" RF_PROTECTED_SET " reject with tcp reset\n"
                     "        ip daddr . udp dport @" RF_PROTECTED_SET " reject with icmp admin-prohibited\n"
+                    "        ip6 daddr . tcp dport @" RF_PROTECTED_SET6 " reject with tcp reset\n"
+                    "        ip6 daddr . udp dport @" RF_PROTECTED_SET6 " reject with icmpv6 admin-prohibited\n"
                     "        accept\n");
+}
+
+static void append_links(char **text, const rf_profile *profile)
+{
+    rf_autofree char *links = rf_links_networks(profile);
+    if (links)
+        rf_append(text,
+                  "        ip saddr { %s } ct direction original drop comment \"storage links\"\n"
+                  "        ip daddr { %s } meta mark != " CUSTOM_MARK " reject with icmp admin-prohibited\n",
+                  links, links);
 }
 
 /* What the node passes on. */
@@ -207,6 +239,9 @@ static char *routed(const rf_node_model *model)
     char *text = NULL;
     rf_protected_set(&text, model->profile);
     append_owners(&text, model);
+    rf_ipv6_rules_forward(&text, model);
+    append_links(&text, model->profile);
+    rf_public_rules_forward(&text, model);
     rf_directory_rules_forward(&text, model);
     rf_cluster_rules_forward(&text, model);
     rf_append(&text, "        iifname " BRIDGE " oifname " BRIDGE " goto between\n"
@@ -234,6 +269,8 @@ static char *routed(const rf_node_model *model)
     rf_append(&text, "        drop\n    }\n\n"
                      "    chain postrouting {\n"
                      "        type nat hook postrouting priority srcnat; policy accept;\n");
+    rf_public_rules_nat(&text, model);
+    rf_ipv6_rules_nat(&text, model);
     rf_cluster_rules_nat(&text, model);
     rf_directory_rules_nat(&text, model);
     rf_append(&text,
@@ -242,6 +279,7 @@ static char *routed(const rf_node_model *model)
               subnet, subnet);
     append_mss_clamp(&text);
     append_cluster_chains(&text, model);
+    rf_public_rules_chains(&text, model);
     return text;
 }
 
@@ -266,6 +304,8 @@ static char *bridged(const rf_node_model *model)
     rf_autofree char *macs = set_of(model, mac_element), *ports = set_of(model, port_element);
     rf_autofree char *addresses = set_of(model, address_element);
     rf_autofree char *entry = rf_lan_entry(model), *lan = rf_lan_bridged(model);
+    rf_autofree char *ipv6 = rf_strdup("");
+    rf_ipv6_rules_port(&ipv6, model);
     if (!macs) /* fails closed: a guest that has left the profile may still be shutting down */
         return rf_format("    chain prerouting {\n"
                          "        type filter hook prerouting priority filter; policy accept;\n"
@@ -286,6 +326,7 @@ static char *bridged(const rf_node_model *model)
         "        ether type arp goto guest_arp\n"
         "        ether type ip iifname . ether saddr . ip saddr @addresses accept\n"
         "        ether type ip ip saddr 0.0.0.0 udp sport 68 udp dport 67 accept comment \"DHCP\"\n"
+        "%s"
         "        drop\n"
         "    }\n\n"
         "    chain guest_arp {\n"
@@ -293,7 +334,7 @@ static char *bridged(const rf_node_model *model)
         "        iifname . arp saddr ether @ports arp saddr ip 0.0.0.0 accept comment \"is it free?\"\n"
         "        drop\n"
         "    }\n%s",
-        macs, ports, addresses, entry, lan);
+        macs, ports, addresses, entry, ipv6, lan);
 }
 
 static char *body(const rf_node_model *model, size_t table)

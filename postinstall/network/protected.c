@@ -39,11 +39,12 @@ static void add_member(json_t *hosts, const char *endpoint)
 static void add_tang(json_t *hosts, const char *url)
 {
     rf_autofree char *host = url ? rf_url_host(url) : NULL;
-    if (!host || *host == '[') /* guests have no IPv6 */
+    if (!host)
         return;
-    char *port = host;
-    strsep(&port, ":");
-    add_service(hosts, host, port ? atoi(port) : rf_starts_with(url, "https:") ? 443 : 80);
+    const char *port = strchr(strchr(host, ']') ?: host, ':');
+    rf_autofree char *name =
+        rf_format("%.*s", (int)strcspn(host + (*host == '['), *host == '[' ? "]" : ":"), host + (*host == '['));
+    add_service(hosts, name, port ? atoi(port + 1) : rf_starts_with(url, "https:") ? 443 : 80);
 }
 
 static void add_server(json_t *hosts, const char *server, unsigned usual_port)
@@ -97,14 +98,38 @@ static json_t *services(const rf_profile *profile)
     return hosts;
 }
 
-static void append_elements(char **list, const char *address, const json_t *ports)
+static const struct {
+    const char *name, *type;
+} sets[] = {{RF_PROTECTED_SET, "ipv4_addr . inet_service"},
+            {RF_PROTECTED_SET6, "ipv6_addr . inet_service"},
+            {RF_MEMBERS_SET, "ipv4_addr"}};
+
+/* Appends what `set` holds for a host to a list of elements. */
+static void append_elements(char **list, const char *set, const char *address, const json_t *ports)
 {
-    for (size_t i = 0; i < json_array_size(ports); i++)
-        rf_append(list, "%s%s . %d", *list ? ", " : "", address, (int)json_integer_value(json_array_get(ports, i)));
+    if (rf_ip_family(address) != (rf_same(set, RF_PROTECTED_SET6) ? RF_IPV6 : RF_IPV4))
+        return;
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        const int port = (int)json_integer_value(json_array_get(ports, i));
+        if (!rf_same(set, RF_MEMBERS_SET))
+            rf_append(list, "%s%s . %d", *list ? ", " : "", address, port);
+        else if (port == RF_CLUSTER_SSH_PORT)
+            rf_append(list, "%s%s", *list ? ", " : "", address);
+    }
+}
+
+static void append_commands(char **commands, const char *address, const json_t *ports)
+{
+    for (size_t i = 0; i < RF_COUNT(sets); i++) {
+        rf_autofree char *list = NULL;
+        append_elements(&list, sets[i].name, address, ports);
+        if (list)
+            rf_append(commands, "add element inet richtfest_guests %s { %s }\n", sets[i].name, list);
+    }
 }
 
 /* Those that the profile gives by address; or NULL. */
-static char *fixed_elements(const rf_profile *profile)
+static char *fixed_elements(const rf_profile *profile, const char *set)
 {
     rf_autojson json_t *hosts = services(profile);
     char *list = NULL;
@@ -112,19 +137,20 @@ static char *fixed_elements(const rf_profile *profile)
     json_t *ports;
     json_object_foreach(hosts, host, ports)
     {
-        if (rf_ip_family(host) == RF_IPV4)
-            append_elements(&list, host, ports);
+        append_elements(&list, set, host, ports);
     }
     return list;
 }
 
 void rf_protected_set(char **text, const rf_profile *profile)
 {
-    rf_autofree char *list = fixed_elements(profile);
-    rf_append(text, "    set " RF_PROTECTED_SET " {\n        type ipv4_addr . inet_service\n");
-    if (list)
-        rf_append(text, "        elements = { %s }\n", list);
-    rf_append(text, "    }\n\n");
+    for (size_t i = 0; i < RF_COUNT(sets); i++) {
+        rf_autofree char *list = fixed_elements(profile, sets[i].name);
+        rf_append(text, "    set %s {\n        type %s\n", sets[i].name, sets[i].type);
+        if (list)
+            rf_append(text, "        elements = { %s }\n", list);
+        rf_append(text, "    }\n\n");
+    }
 }
 
 bool rf_protected_may_change(const rf_profile *profile)
@@ -159,13 +185,9 @@ static bool append_resolved(struct rf_step_env *env, char **commands, const char
         rf_step_note(env, "warning: cannot resolve %s (%s), so guests are kept only from addresses that it had before",
                      host, gai_strerror(failure));
     for (const struct addrinfo *one = found; one; one = one->ai_next) {
-        char address[INET_ADDRSTRLEN];
-        rf_autofree char *list = NULL;
-        if (one->ai_family != AF_INET ||
-            getnameinfo(one->ai_addr, one->ai_addrlen, address, sizeof(address), NULL, 0, NI_NUMERICHOST) != 0)
-            continue;
-        append_elements(&list, address, ports);
-        rf_append(commands, "add element inet richtfest_guests " RF_PROTECTED_SET " { %s }\n", list);
+        char address[INET6_ADDRSTRLEN];
+        if (getnameinfo(one->ai_addr, one->ai_addrlen, address, sizeof(address), NULL, 0, NI_NUMERICHOST) == 0)
+            append_commands(commands, address, ports);
     }
     return !failure;
 }
@@ -181,8 +203,8 @@ static void keep_former(char **commands, const char *path)
 
 static void append_connected(char **commands, const char *address, unsigned long port)
 {
-    if (rf_ip_family(address) == RF_IPV4)
-        rf_append(commands, "add element inet richtfest_guests " RF_PROTECTED_SET " { %s . %lu }\n", address, port);
+    rf_autojson json_t *ports = json_pack("[I]", (json_int_t)port);
+    append_commands(commands, address, ports);
 }
 
 /* A pool stays with its former server until the next boot, whatever the profile or DNS says now. */
@@ -228,10 +250,13 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
         keep_former(&commands, path);
     const int saved =
         rf_config_file_set(model->root, RF_PROTECTED_FILE, commands, 0644, err); /* the disk may be full */
-    rf_autofree char *script = rf_strdup("flush set inet richtfest_guests " RF_PROTECTED_SET "\n");
-    rf_autofree char *fixed = fixed_elements(model->profile);
-    if (fixed)
-        rf_append(&script, "add element inet richtfest_guests " RF_PROTECTED_SET " { %s }\n", fixed);
+    rf_autofree char *script = NULL;
+    for (size_t i = 0; i < RF_COUNT(sets); i++)
+        rf_append(&script, "flush set inet richtfest_guests %s\n", sets[i].name);
+    json_object_foreach(hosts, host, ports)
+    {
+        append_commands(&script, host, ports);
+    }
     append_mounts(&commands, model);
     append_sessions(&commands, model);
     rf_append(&script, "%s", commands ?: "");

@@ -10,13 +10,15 @@
 #include "postinstall/model/node.h"
 
 #define RF_PROTECTED_SET "protected" /* of IPv4 address and port, in the table `inet richtfest_guests` */
+#define RF_PROTECTED_SET6 "protected6"
+#define RF_MEMBERS_SET "members" /* the IPv4 addresses of the cluster's endpoints */
 
 /* The resolved addresses, which the guests' rules include so that they apply from boot. The wildcard lets nft accept
  * that the file is absent. */
 #define RF_PROTECTED_FILE "/etc/nftables.d/richtfest-protected.hosts"
 #define RF_PROTECTED_INCLUDE "\ninclude \"" RF_PROTECTED_FILE "*\"\n"
 
-/* Appends the set's definition to an nftables text. Pure. */
+/* Appends the sets' definitions to an nftables text. Pure. */
 void rf_protected_set(char **text, const rf_profile *profile);
 
 /* Whether a protected service has a host name, or a connection that outlasts a change of the profile. Pure. */

@@ -11,6 +11,7 @@
 #include "base/tools/certificate.h"
 #include "postinstall/model/account.h"
 #include "postinstall/network/front.h"
+#include "postinstall/network/proxy_sources.h"
 #include "postinstall/secrets/ca.h"
 
 #include <ctype.h>
@@ -156,7 +157,7 @@ static char *issuers_text(const struct rf_node_guest *guest)
 static void append_site(char **text, const struct rf_node_guest *guest)
 {
     const struct rf_recipe_publish *publish = &guest->recipe->publish;
-    rf_autofree char *issuers = issuers_text(guest);
+    rf_autofree char *issuers = issuers_text(guest), *limit = rf_proxy_sources_text(guest);
     rf_append(text,
               "\n# %s\n"
               "%s {\n"
@@ -168,9 +169,10 @@ static void append_site(char **text, const struct rf_node_guest *guest)
               "\trequest_body {\n"
               "\t\tmax_size %" PRIu64 "\n"
               "\t}\n"
+              "%s"
               "\treverse_proxy %s:%u\n"
               "}\n",
-              guest->asked->name, guest->published, issuers, publish->body, guest->address, publish->port);
+              guest->asked->name, guest->published, issuers, publish->body, limit, guest->address, publish->port);
 }
 
 char *rf_proxy_text(const rf_node_model *model)
@@ -181,6 +183,23 @@ char *rf_proxy_text(const rf_node_model *model)
         if (model->guests[i].published)
             append_site(&text, &model->guests[i]);
     return text;
+}
+
+/* Without the issuers, which change when Caddy gets a certificate. */
+static char *access_lines(char *configuration)
+{
+    char *lines = rf_strdup("");
+    for (const char *line; (line = strsep(&configuration, "\n"));)
+        if (isalnum((unsigned char)*line) || rf_starts_with(line, "\t@"))
+            rf_append(&lines, "%s\n", line);
+    return lines;
+}
+
+bool rf_proxy_sources_applied(const rf_node_model *model)
+{
+    rf_autofree char *written = read_text(model, RF_PROXY_FILE), *wanted = rf_proxy_text(model);
+    rf_autofree char *left = access_lines(written), *right = access_lines(wanted);
+    return strcmp(left, right) == 0;
 }
 
 /* The package's unit with our configuration, and a place for its socket. On a node with encrypted disks configuration and certificates are there when those

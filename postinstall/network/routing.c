@@ -2,7 +2,9 @@
 #include "postinstall/network/routing.h"
 
 #include "base/core/memory.h"
+#include "postinstall/network/public_rules.h"
 #include "postinstall/network/vpn_sites.h"
+#include "profiles/schema/public.h"
 
 enum { POOL_BITS = 5 }; /* half of the subnet, shared by 16 nodes */
 
@@ -66,12 +68,31 @@ static void append_sessions(char **text, const rf_node_model *model)
     }
 }
 
+/* The route is unreachable while there is no front, so that a mail server never sends from another address. */
+static void append_route_to_front(char **text, const rf_node_model *model)
+{
+    rf_append(text,
+              "\nipv4 table to_front;\n"
+              "protocol static public_guests {\n"
+              "    ipv4 { table to_front; };\n"
+              "    igp table master4;\n"
+              "    route 0.0.0.0/0 recursive %s;\n"
+              "}\n"
+              "protocol kernel public_routes {\n"
+              "    kernel table " RF_PUBLIC_TABLE ";\n"
+              "    ipv4 { table to_front; export all; };\n"
+              "}\n",
+              model->cluster->front_address);
+}
+
 struct rf_service rf_routing_bird(const rf_node_model *model)
 {
     struct rf_service service = {.unit = rf_strdup(RF_BIRD_UNIT)};
     char *text = rf_format(RF_GENERATED "log syslog all;\nrouter id %s;\n\n", model->cluster->self->address);
     append_sources(&text, model);
     append_sessions(&text, model);
+    if (rf_profile_has_public(model->profile))
+        append_route_to_front(&text, model);
     rf_service_add(&service, RF_BIRD_FILE, text);
     return service;
 }

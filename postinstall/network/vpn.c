@@ -481,6 +481,14 @@ static const struct rf_node_guest *resolver(const rf_node_model *model)
     return NULL;
 }
 
+bool rf_vpn_uses_node_dns(const rf_node_model *model)
+{
+    bool limited = false;
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++)
+        limited |= guest->published && rf_sources_have(&guest->asked->public.from, RF_SOURCE_VPN);
+    return limited && !resolver(model);
+}
+
 char *rf_vpn_endpoint(const rf_node_model *model)
 {
     if (model->profile->access.vpn.endpoint)
@@ -507,6 +515,8 @@ static char *peer_text(const rf_node_model *model, size_t index, const char *pri
         rf_append(&text, "# Forward the DNS zone %s to %s.\n", dns->zone, dns->address);
     else if (dns)
         rf_append(&text, "DNS = %s, %s\n", dns->address, dns->zone);
+    else if (rf_vpn_uses_node_dns(model) && !profile->access.vpn.peers[index].networks.count)
+        rf_append(&text, "DNS = %s\n", node);
     rf_append(&text, "\n[Peer]\nPublicKey = %s\nEndpoint = %s:%u\nAllowedIPs = %s, %s/32\nPersistentKeepalive = %d\n",
               node_public, endpoint, profile->access.vpn.port, profile->network.guests.subnet, node, KEEPALIVE);
     return text;

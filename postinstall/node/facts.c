@@ -238,6 +238,7 @@ json_t *rf_node_facts(const struct rf_node_options *options)
     rf_cluster_facts(facts, root);
     rf_ha_facts(facts, root);
     rf_upkeep_facts(facts, root);
+    json_object_update_new(facts, json_pack("{s:o*}", "public", rf_record_load(rf_record(root, RF_REC_PUBLIC, NULL))));
     json_object_set_new(facts, "past", rf_guest_pasts(root));
     rf_autojson json_t *restore = rf_restore_marked(root);
     if (json_object_size(restore))

@@ -22,6 +22,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/model/ipv6.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/record.h"
 #include "postinstall/network/proxy.h"
@@ -149,6 +150,8 @@ static void add_kind(json_t *json, const struct rf_node_guest *guest)
     const char *application = rf_json_string(guest->settings, "application");
     json_object_update_new(json, json_pack("{s:s*,s:s*,s:s*}", "joins", guest->asked->joins, "directory",
                                            guest->asked->directory, "application", application));
+    rf_autofree char *address6 = rf_guest_address6(guest);
+    json_object_update_new(json, json_pack("{s:s*}", "address6", address6));
     if (guest->asked->lan.router)
         json_object_set_new(json, "router", json_true());
 }
@@ -351,6 +354,9 @@ static void append_guest(char **text, const json_t *guest)
     if (rf_json_string(guest, "published"))
         rf_append(text, "  published:               https://%s/%s\n", rf_json_string(guest, "published"),
                   rf_json_true(guest, "own_ca") ? " (node's CA: no ACME certificate yet)" : "");
+    if (rf_json_string(guest, "address6"))
+        rf_append(text, "  IPv6:                    %s/128, gateway " RF_GUEST_GATEWAY6 "\n",
+                  rf_json_string(guest, "address6"));
     if (rf_json_string(guest, "joins"))
         rf_append(text, "  worker of:               %s\n", rf_json_string(guest, "joins"));
     if (rf_json_string(guest, "certificate_warning"))

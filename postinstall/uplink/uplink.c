@@ -10,6 +10,7 @@
 #include "base/core/paths.h"
 #include "postinstall/uplink/bridge.h"
 #include "postinstall/uplink/card.h"
+#include "postinstall/uplink/links.h"
 #include "postinstall/uplink/stand_in.h"
 #include "postinstall/uplink/uplink_change.h"
 #include "postinstall/uplink/uplink_config.h"
@@ -218,6 +219,8 @@ static int reconfigure(struct rf_step_env *env, const rf_node_model *model, bool
         return rf_fail(err, RF_BAD_MACHINE,
                        "network.uplink was not changed, because the profile also adds, renames or "
                        "removes the bridge over the uplink; restore that entry of network.bridges");
+    if (rf_links_check_nics(model, &current, err) < 0)
+        return -1;
     /* Each attempt is an outage. But if the old gateway is gone, the server may have moved to the new network. */
     if (unattended && rf_config_file_is(model->root, REJECTED, attempt) &&
         rf_uplink_wait(env->runner, model, &current, 0, rf_gateway_seconds(), NULL) == 0)

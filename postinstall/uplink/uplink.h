@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Step `uplink`: applies a changed network.uplink to a running node. */
+/* Step `uplink`: applies a changed network.uplink or network.links to a running node. */
 #pragma once
 
 #include "base/run/step.h"

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/uplink/card.h"
+#include "postinstall/uplink/links.h"
 #include "postinstall/uplink/net_state.h"
 #include "postinstall/uplink/uplink_config.h"
 
@@ -56,6 +57,9 @@ static void delete_stale(rf_runner *runner, const struct rf_uplink_files *old, c
     const bool same_bond = rf_uplink_file_equal(old, files, RF_FILE_BOND_NETDEV);
     if (!same_base || !same_bond || !rf_uplink_file_equal(old, files, RF_FILE_VLAN_NETDEV))
         delete_netdev(runner, old->text[RF_FILE_VLAN_NETDEV]);
+    for (unsigned i = RF_FILE_LINKS + RF_LINK_NETDEV; i <= RF_FILE_LINKS_LAST; i += RF_LINK_FILES)
+        if (old->text[i] && !rf_links_keep_vlan(old, files, old->text[i]))
+            delete_netdev(runner, old->text[i]);
     if (!same_bond)
         delete_netdev(runner, old->text[RF_FILE_BOND_NETDEV]);
     if (!files->text[RF_FILE_BRIDGE_NETDEV])

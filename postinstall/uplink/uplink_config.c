@@ -6,6 +6,7 @@
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/links.h"
 #include "profiles/schema/uplink.h"
 #include "profiles/uplink_args.h"
 
@@ -102,7 +103,8 @@ static char *bond_netdev(const struct rf_uplink *uplink)
     return text;
 }
 
-static void make_routed(struct rf_uplink_files *files, const struct rf_uplink *uplink, const char *body)
+static void make_routed(struct rf_uplink_files *files, const struct rf_uplink *uplink, const char *link_vlans,
+                        const char *body)
 {
     rf_autofree char *macs = rf_uplink_macs(uplink), *match = rf_uplink_match(macs);
     if (uplink->vlan) {
@@ -111,6 +113,8 @@ static void make_routed(struct rf_uplink_files *files, const struct rf_uplink *u
         files->text[RF_FILE_VLAN] = network("Name=" RF_UPLINK_VLAN_DEVICE, body, uplink->mtu);
         body = "VLAN=" RF_UPLINK_VLAN_DEVICE "\n" NO_IPV6;
     }
+    rf_autofree char *trunk = rf_format("%s%s", link_vlans, body);
+    body = trunk;
     if (uplink->bond.members.count) {
         files->text[RF_FILE_BOND_NETDEV] = bond_netdev(uplink);
         files->text[RF_FILE_BOND] = network("Name=" RF_UPLINK_BOND_DEVICE, body, uplink->mtu);
@@ -139,10 +143,13 @@ struct rf_uplink_files rf_uplink_config(const rf_profile *profile, const struct 
     const struct rf_uplink uplink = rf_uplink_merge(&profile->network.uplink, &boot.uplink);
     const struct rf_bridge *bridge = rf_bridge_uplink(profile);
     rf_autofree char *body = addressing(&uplink), *settings = rf_uplink_describe(&uplink);
+    rf_autofree char *link_vlans = rf_strdup("");
+    rf_links_append_uplink_vlans(&link_vlans, profile);
     if (bridge)
         make_bridged(&files, &uplink, bridge, body);
     else
-        make_routed(&files, &uplink, body);
+        make_routed(&files, &uplink, link_vlans, body);
+    rf_links_add_files(profile, &files, &settings);
     files.text[RF_FILE_BOOT_ARGS] = rf_strdup(current->text[RF_FILE_BOOT_ARGS]);
     if (strcmp(settings, RF_UPLINK_DEFAULT) != 0)
         files.text[RF_FILE_SETTINGS] = RF_STEAL(settings);

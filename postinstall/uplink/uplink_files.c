@@ -12,6 +12,13 @@
 
 enum { TEXT_MAX = 65536 };
 
+#define LINK(index, kind, suffix)                                                                                      \
+    [RF_FILE_LINKS + index * RF_LINK_FILES + kind] = RF_NETWORKD_DIR "/14-richtfest-link" #index suffix
+#define LINK_PATHS(index)                                                                                              \
+    LINK(index, RF_LINK_NETDEV, "-vlan.netdev"), LINK(index, RF_LINK_VLAN, "-vlan.network"),                           \
+        LINK(index, RF_LINK_NIC, ".network")
+_Static_assert(RF_LINKS_MAX == 4, "each link needs its paths");
+
 /* networkd uses the first file, in lexical order, that matches an interface. */
 static const char *const paths[RF_UPLINK_FILES] = {
     [RF_FILE_BRIDGE_NETDEV] = RF_UPLINK_NETDEV,
@@ -20,6 +27,10 @@ static const char *const paths[RF_UPLINK_FILES] = {
     [RF_FILE_BRIDGE] = RF_UPLINK_BRIDGE,
     [RF_FILE_BOND] = RF_NETWORKD_DIR "/19-uplink-bond.network",
     [RF_FILE_VLAN] = RF_NETWORKD_DIR "/19-uplink-vlan.network",
+    LINK_PATHS(0),
+    LINK_PATHS(1),
+    LINK_PATHS(2),
+    LINK_PATHS(3),
     [RF_FILE_OTHER_NICS] = RF_NETWORKD_DIR "/79-other-nics.network",
     [RF_FILE_NIC] = RF_UPLINK_NETWORK,
     [RF_FILE_FALLBACK_BRIDGE] = RF_STAND_IN_BRIDGE,

@@ -7,6 +7,8 @@
 #define RF_UPLINK_BOND_DEVICE "rf-bond"
 #define RF_UPLINK_VLAN_DEVICE "rf-vlan"
 
+enum rf_link_file { RF_LINK_NETDEV, RF_LINK_VLAN, RF_LINK_NIC, RF_LINK_FILES };
+
 /* In the order in which they are written. */
 enum rf_uplink_file {
     RF_FILE_BRIDGE_NETDEV,
@@ -15,6 +17,8 @@ enum rf_uplink_file {
     RF_FILE_BRIDGE,
     RF_FILE_BOND,
     RF_FILE_VLAN,
+    RF_FILE_LINKS, /* RF_LINK_FILES for each of network.links; see postinstall/uplink/links.h */
+    RF_FILE_LINKS_LAST = RF_FILE_LINKS + RF_LINKS_MAX * RF_LINK_FILES - 1,
     RF_FILE_OTHER_NICS, /* DHCP without a default route; present if the uplink's NIC was selected automatically */
     RF_FILE_NIC,
     RF_FILE_FALLBACK_BRIDGE, /* postinstall/uplink/stand_in.h */

@@ -182,6 +182,16 @@ const struct rf_pattern rf_pattern_open = {
     .spellings = "^" SPELT_PORTS "$",
 };
 
+const struct rf_pattern rf_pattern_public_port = {
+    .name = "port",
+    .regex = "^(tcp|udp)" PORTS "$",
+    .max = 15,
+    .wants = "for example \"tcp/25\", \"udp/10000-20000\" or `{port: tcp/2222, to: 22}`",
+    .check = check_ports,
+    .respell = rf_spell_port,
+    .spellings = "^([Tt][Cc]|[Uu][Dd])[Pp]" PORTS "|[0-9-]+/([Tt][Cc]|[Uu][Dd])[Pp]$",
+};
+
 const struct rf_pattern rf_pattern_lan_open = {
     .name = "port",
     .regex = "^(all|" RF_OPEN_RECIPE "|(tcp|udp)" PORTS ")$",

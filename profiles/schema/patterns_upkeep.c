@@ -51,6 +51,11 @@ static char *deprecated_source(const char *text)
     return NULL;
 }
 
+static char *check_public_source(const char *text)
+{
+    return check_source(text) ?: deprecated_source(text);
+}
+
 static char *check_window(const char *text)
 {
     struct rf_window window;
@@ -76,6 +81,16 @@ const struct rf_pattern rf_pattern_source = {
     .respell = rf_spell_network,
     .spellings = "^(vpn|localhost|[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?|" EVERYONE ")|" RF_SPELT_NETMASK
                  "|VPN|Vpn|LOCALHOST|Localhost$",
+};
+
+const struct rf_pattern rf_pattern_public_source = {
+    .name = "source address",
+    .regex = "^(vpn|[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?|" EVERYONE ")$",
+    .max = 49,
+    .wants = "an IP address, a network such as \"198.51.100.0/24\", or `vpn`",
+    .check = check_public_source,
+    .respell = rf_spell_network,
+    .spellings = "^(vpn|[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?|" EVERYONE ")|" RF_SPELT_NETMASK "|VPN|Vpn$",
 };
 
 const struct rf_pattern rf_pattern_join_source = {

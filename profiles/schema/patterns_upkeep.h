@@ -7,3 +7,4 @@
 extern const struct rf_pattern rf_pattern_source, rf_pattern_join_source, rf_pattern_time, rf_pattern_window,
     rf_pattern_smtp_server, rf_pattern_smtp_user;
 extern const struct rf_table rf_webhook_table;
+extern const struct rf_pattern rf_pattern_public_source; /* an address, a network or "vpn" */

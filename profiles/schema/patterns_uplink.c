@@ -51,6 +51,23 @@ static char *mistake6(const char *text)
     return address_mistake(text, RF_IPV6);
 }
 
+static char *public_mistake(const char *text, enum rf_family expected)
+{
+    if (rf_ip_family(text) == expected && strchr(text, '/'))
+        return rf_format("write one address without a prefix length: \"%.*s\"", (int)strcspn(text, "/"), text);
+    return rf_ip_family(text) == expected ? NULL : address_mistake(text, expected);
+}
+
+static char *public_mistake4(const char *text)
+{
+    return public_mistake(text, RF_IPV4);
+}
+
+static char *public_mistake6(const char *text)
+{
+    return public_mistake(text, RF_IPV6);
+}
+
 static char *check_host(const char *text)
 {
     const bool numeric = strchr(text, ':') || strspn(text, "0123456789.") == strlen(text);
@@ -140,4 +157,41 @@ const struct rf_pattern rf_pattern_no_proxy = {
     .wants = "for example \"msp.example\" or \"10.0.0.0/8\"",
     .respell = rf_spell_network,
     .spellings = "^([.]?" HOST "|" IP "(" PREFIX ")?)|" RF_SPELT_NETMASK "$",
+};
+
+const struct rf_pattern rf_pattern_link = {
+    .name = "link name",
+    .regex = "^[a-z]([a-z0-9-]{0,9}[a-z0-9])?$",
+    .max = 11, /* it is part of an interface name */
+    .wants = "1 to 11 letters, digits and hyphens, starting with a letter, for example \"san\"",
+    .respell = rf_spell_lower,
+    .spellings = "^[A-Za-z]([A-Za-z0-9-]{0,9}[A-Za-z0-9])?$",
+};
+
+const struct rf_pattern rf_pattern_link_address = {
+    .name = "IPv4 address with its prefix length",
+    .regex = "^[0-9.]+/([89]|[12][0-9]|3[01])$",
+    .max = 18,
+    .wants = "for example \"192.168.40.11/24\"; the length is 8 to 31",
+    .check = check_ip,
+    .respell = rf_spell_network,
+    .spellings = "^[0-9.]+/([89]|[12][0-9]|3[01])|" RF_SPELT_NETMASK "$",
+};
+
+const struct rf_pattern rf_pattern_public_address = {
+    .name = "IPv4 address",
+    .regex = "^[0-9.]+$",
+    .max = 15,
+    .wants = "for example \"203.0.113.25\"",
+    .mistake = public_mistake4,
+    .check = check_ip,
+};
+
+const struct rf_pattern rf_pattern_public_address6 = {
+    .name = "IPv6 address",
+    .regex = "^[0-9A-Fa-f]*:[0-9A-Fa-f:]+$",
+    .max = 39,
+    .wants = "for example \"2001:db8:1::25\"",
+    .mistake = public_mistake6,
+    .check = check_ip,
 };

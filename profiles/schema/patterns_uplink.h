@@ -14,6 +14,8 @@ extern const struct rf_pattern rf_pattern_node_endpoint;
 extern const struct rf_pattern rf_pattern_time_server;
 extern const struct rf_pattern rf_pattern_proxy;
 extern const struct rf_pattern rf_pattern_no_proxy;
+extern const struct rf_pattern rf_pattern_link, rf_pattern_link_address;
+extern const struct rf_pattern rf_pattern_public_address, rf_pattern_public_address6;
 
 /* The value of each is the kernel's number for the mode or hash policy. */
 extern const struct rf_choice rf_bond_modes[], rf_bond_hashes[];

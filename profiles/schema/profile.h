@@ -109,6 +109,20 @@ struct rf_backup_policy {
     struct rf_retention keep;
 };
 
+struct rf_public_port {
+    char *port;             /* "tcp/25", "udp/10000-20000" */
+    unsigned to;            /* the guest's port; 0: the same */
+    struct rf_sources from; /* empty: see rf_public_sources */
+};
+
+struct rf_public {
+    char *address, *address6; /* the guest's own; without both, it shares the node's */
+    char *dns_name;           /* or NULL */
+    struct rf_sources from;   /* empty: everyone */
+    struct rf_public_port *ports;
+    size_t ports_count;
+};
+
 enum rf_guest_state { RF_STATE_RUNNING, RF_STATE_STOPPED };
 
 struct rf_guest {
@@ -140,6 +154,8 @@ struct rf_guest {
         unsigned iops;      /* requests a second; 0: no limit */
         uint64_t bandwidth; /* bytes a second; 0: no limit */
     } io;
+    bool ipv6;
+    struct rf_public public;
     char *node; /* initial placement in a cluster, or NULL; see rf_profile_home */
     char *pool; /* where its disks are created; NULL: RF_MAIN_POOL */
     struct rf_data_disk *data_disks;
@@ -174,6 +190,15 @@ struct rf_bridge {
     char *name;
     bool uplink; /* over the card that leads out; else over the card `mac` */
     char *mac;   /* or NULL */
+};
+
+#define RF_LINKS_MAX 4
+
+struct rf_storage_link {
+    char *name;
+    char *mac;     /* NULL: a VLAN on the uplink's NIC or bond */
+    char *address; /* IPv4, with its prefix length */
+    unsigned vlan, mtu;
 };
 
 enum rf_tls { RF_TLS_ACME, RF_TLS_OWN };
@@ -252,6 +277,8 @@ typedef struct rf_profile {
         } guests;
         struct rf_bridge *bridges;
         size_t bridges_count;
+        struct rf_storage_link *links;
+        size_t links_count;
         struct {
             char *mac; /* NULL: none */
         } second_link;

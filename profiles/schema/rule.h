@@ -24,6 +24,17 @@ void rf_rule_vpn(const struct rf_rule_run *run);
 
 /* Rules about the uplink and the HTTP proxy (rules_uplink.c). */
 void rf_rule_uplink(const struct rf_rule_run *run);
+void rf_rule_links(const struct rf_rule_run *run);
+
+/* The key of a private network of the node that overlaps `address`, or NULL. Only the first `links` of network.links
+ * count. The caller frees it. */
+char *rf_rule_network_of(const rf_profile *profile, const char *address, size_t links);
+
+/* Whether the uplink or a bridge uses this NIC. */
+bool rf_rule_nic_in_use(const rf_profile *profile, const char *mac);
+
+/* public.c */
+void rf_rule_public(const struct rf_rule_run *run);
 
 /* Rules about storage (rules_storage.c). */
 void rf_rule_level(const struct rf_rule_run *run);

@@ -333,6 +333,15 @@ const struct rf_rule rf_rules[] = {
      "`none`; no address appears twice; `bond` excludes `match.mac`; a bridge over the uplink excludes `bond` and "
      "`vlan`.",
      rf_rule_uplink},
+    {"links",
+     "Each of `network.links` has a unique name, a network of its own, and a dedicated NIC or a VLAN. A VLAN's MTU "
+     "does not exceed its NIC's.",
+     rf_rule_links},
+    {"public",
+     "`public.ports` overlap neither each other nor the node's ports on one address, and never lead to remote desktop, "
+     "SMB, the directory or a cluster API. A `public.address` is used once. `address6` requires `ipv6` and a "
+     "standalone node.",
+     rf_rule_public},
     {"bridges",
      "Each of `network.bridges` has a unique name and either `uplink: true` (at most one) or a dedicated NIC (`mac`) "
      "other than the uplink's; `network.uplink.match.mac` identifies the uplink.",

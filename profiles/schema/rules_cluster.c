@@ -78,17 +78,6 @@ static void check_second_addresses(const struct rf_rule_run *run)
         rf_rule_report(run, "cluster.timing", "`lan` requires two links; give every node a `second_address`");
 }
 
-static bool nic_in_use(const rf_profile *profile, const char *mac)
-{
-    const struct rf_uplink *uplink = &profile->network.uplink;
-    bool used = uplink->match_mac && strcasecmp(mac, uplink->match_mac) == 0;
-    for (size_t i = 0; i < uplink->bond.members.count; i++)
-        used |= uplink->bond.members.items[i] && strcasecmp(mac, uplink->bond.members.items[i]) == 0;
-    for (size_t i = 0; i < profile->network.bridges_count; i++)
-        used |= profile->network.bridges[i].mac && strcasecmp(mac, profile->network.bridges[i].mac) == 0;
-    return used;
-}
-
 static void check_second_link(const struct rf_rule_run *run)
 {
     static const char key[] = "network.second_link.mac";
@@ -100,7 +89,7 @@ static void check_second_link(const struct rf_rule_run *run)
         rf_rule_report(run, key, "this node has no `second_address` in cluster.nodes; add one, or remove this key");
     if (!profile->network.uplink.match_mac && !profile->network.uplink.bond.members.count)
         rf_rule_report(run, key, "without `network.uplink.match.mac` every NIC is an uplink; set that key");
-    if (nic_in_use(profile, profile->network.second_link.mac))
+    if (rf_rule_nic_in_use(profile, profile->network.second_link.mac))
         rf_rule_report(run, key, "the uplink or a bridge already uses this NIC; the second link needs its own");
 }
 

@@ -4,14 +4,16 @@
 
 #include "profiles/schema/schema.h"
 
-extern const struct rf_table rf_admin_table;     /* node.admins */
-extern const struct rf_table rf_guest_table;     /* guests */
-extern const struct rf_table rf_peer_table;      /* access.vpn.peers */
-extern const struct rf_table rf_staff_table;     /* access.staff */
-extern const struct rf_table rf_bridge_table;    /* network.bridges */
-extern const struct rf_table rf_member_table;    /* cluster.nodes */
-extern const struct rf_table rf_directory_table; /* directories (directories.c) */
-extern const struct rf_table rf_pool_table;      /* storage.pools (schema_storage.c) */
+extern const struct rf_table rf_admin_table;       /* node.admins */
+extern const struct rf_table rf_guest_table;       /* guests */
+extern const struct rf_table rf_peer_table;        /* access.vpn.peers */
+extern const struct rf_table rf_staff_table;       /* access.staff */
+extern const struct rf_table rf_bridge_table;      /* network.bridges */
+extern const struct rf_table rf_link_table;        /* network.links */
+extern const struct rf_table rf_public_port_table; /* guests[].public.ports (public.c) */
+extern const struct rf_table rf_member_table;      /* cluster.nodes */
+extern const struct rf_table rf_directory_table;   /* directories (directories.c) */
+extern const struct rf_table rf_pool_table;        /* storage.pools (schema_storage.c) */
 
 extern const struct rf_choice rf_level_choices[], rf_level_aliases[], rf_transport_choices[];
 extern const struct rf_pattern rf_pattern_bus_path;

@@ -91,12 +91,17 @@ class Mesh(House):
         self.at(name, "ip", "address", "add", f"{MESH[name]}/32", "dev", "lo")
         self.sysctl()
         self.at(name, "sysctl", "-qw", f"net.ipv4.conf.{BRIDGE}.proxy_arp=1")
+        routing = self.load_files(name, number)
+        self.start_tunnel(name, number)
+        self.spawn(name, "bird", "-f", "-c", routing, "-s", self.folder / f"{name}.ctl")
+
+    def load_files(self, name, number):
+        """Loads the node's firewall, and returns its BIRD file."""
         for rules in ("cluster-nftables.conf", f"cluster-{name}-guests.nft"):
             path = self.folder / rules
             path.write_text((GOLDEN / rules).read_text().replace('"caddy"', f'"{PROXY_USER}"'))
             self.at(name, "nft", "-f", path)
-        self.start_tunnel(name, number)
-        self.spawn(name, "bird", "-f", "-c", GOLDEN / f"cluster-{name}-bird.conf", "-s", self.folder / f"{name}.ctl")
+        return GOLDEN / f"cluster-n{number}-bird.conf"
 
     def start_tunnel(self, name, number):
         """wg-quick falls back to wireguard-go, which needs a socket directory of its own and ends with its device."""

@@ -11,6 +11,7 @@
 #include "installer/engine/health_report.h"
 #include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
+#include "installer/status/exposure.h"
 #include "installer/status/go_live.h"
 #include "installer/status/last_run.h"
 #include "installer/status/md_news.h"
@@ -54,6 +55,8 @@ static void print_text(const json_t *status)
            network, uplink ? uplink : "", uplink ? "\n" : "", old_disk ? old_disk : "", old_disk ? "\n" : "", roots,
            report, disks, joining, arrays, absent, news, stopped ? stopped : "", stopped ? "\n" : "", encryption,
            guests);
+    rf_autofree char *exposure = rf_exposure_text(json_object_get(status, "network"));
+    printf("%s%s", *exposure ? "\n" : "", exposure);
     rf_autofree char *upkeep = rf_upkeep_status_text(status);
     printf("\n%s", upkeep);
     rf_autofree char *backup = rf_backup_status_text(json_object_get(status, "backup"));

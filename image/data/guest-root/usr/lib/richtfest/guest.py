@@ -359,6 +359,8 @@ def homes():
 def basics(g, group=None):
     """What every guest has. True where the certificate changed."""
     name_service(g)
+    import guest_ipv6
+    guest_ipv6.configure(g.get("ipv6"))
     if os.path.exists(DONE):  # before that they are cloud-init's, which may be at them just now
         import admins
         time_zone(g)

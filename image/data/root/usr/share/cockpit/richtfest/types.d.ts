@@ -41,7 +41,7 @@ interface Guest {
     name: string; recipe: string; state: string; healthy: boolean; probes: Probe[]; address?: string; fqdn?: string;
     stale?: boolean; checked?: number; published?: string; certificate_warning?: string; restart_needed?: boolean;
     waiting?: string[]; ha?: { protected: boolean; detail?: string };
-    joins?: string; directory?: string; application?: string; router?: boolean; trial?: boolean;
+    address6?: string; joins?: string; directory?: string; application?: string; router?: boolean; trial?: boolean;
     added_devices?: string; stopped?: boolean; drift?: Record<string, { actual: string; profile: string }>;
 }
 /** `node` is set for a guest on another cluster member. */
@@ -71,11 +71,15 @@ interface Updates {
 }
 interface Replication { name: string; source: string; standby: string; every: number; running: boolean;
                         overdue: boolean; time?: number; success?: { bytes: number }; failure?: Outcome }
+interface Exposed { service: string; guest: string | null; addresses: string[]; ports: string[]; to: number | null;
+                    from: string[] }
 interface NodeProblem { key: string; message: string; fails: boolean; check?: string; subject?: string }
 interface Status {
     time: number; healthy: boolean; unhealthy?: string; problems: NodeProblem[];
     node: { id: string; hostname: string; version: string; uptime: number; addresses: string };
-    network: { healthy: boolean; problem: string | null; warnings: string[] };
+    network: { healthy: boolean; problem: string | null; warnings: string[]; exposed?: Exposed[];
+               exposed_applied?: boolean; dns?: { name: string; type: string; value: string | null }[];
+               links?: { name: string; address: string; interface: string | null; problem?: string }[] };
     disks: Disk[]; smart: Smart[]; arrays: RaidArray[]; old_disk: string | null; pools?: Pool[];
     storage: { joining: NewDisk[]; problems: string | null };
     encryption: { open: boolean; why?: string; missing?: string } | null;

@@ -58,6 +58,23 @@ function networkSection(profile, guest, recipe) {
 }
 
 /**
+ * A list with mappings is edited as JSON, and any other as text with commas.
+ * @param {StoredProfile} profile @param {any} guest @returns {Section}
+ */
+function publicSection(profile, guest) {
+    const field = schemaField(profile, "guests[].", guest), ports = asList(guest.public?.ports);
+    const type = ports.every(port => typeof port === "string") ? "texts" : "values";
+    return { title: _("Internet"), folded: true, fields: [
+        field("public.ports", _("Public ports"), { type, help: _("For example: $0", "tcp/25, udp/10000-20000") }),
+        field("public.from", _("Allowed sources"), { placeholder: _("Everywhere"),
+                                                     help: _("For its public hostname and ports") }),
+        field("public.address", _("Own IPv4 address")), field("ipv6", "IPv6"),
+        ...profile.values?.cluster ? [] : [field("public.address6", _("Own IPv6 address"))],
+        field("public.dns_name", _("DNS name")),
+    ] };
+}
+
+/**
  * The schedule and retention of the `backup` section, or of a guest that inherits from it.
  * @param {StoredProfile} profile @param {any} [guest] @returns {Field[]}
  */
@@ -115,7 +132,7 @@ export const editGuest = (status, { name, node }) => openForm(_("Edit $0", name)
     const guest = asList(profile.values?.guests).find(entry => entry.name === name) ?? {};
     const recipe = recipes.find(entry => entry.name === guest.recipe);
     return [{ fields: [...hardwareFields(status, profile, guest, recipe), ...dataDiskFields(guest)] },
-            networkSection(profile, guest, recipe), backupSection(profile, guest, typed),
+            networkSection(profile, guest, recipe), publicSection(profile, guest), backupSection(profile, guest, typed),
             startSection(profile, guest), clusterSection(profile, guest),
             { title: _("Settings"), folded: true, fields: settingFields(recipe, guest) }];
 }, (fields, typed) => {
@@ -168,8 +185,8 @@ function newGuestLayout(status, files, { profile, recipes }, typed) {
             { fields: recipe.own_system ? sourceFields(files, windows) : [] },
             { fields: [...hardwareFields(host, profile, {}, windows ? undefined : recipe), ...dataDiskFields({}),
                        ...pools.length ? [pool] : [], ...settings.filter(one => one.required)] },
-            networkSection(profile, {}, recipe), backupSection(profile, {}, typed), startSection(profile, {}),
-            clusterSection(profile, {}),
+            networkSection(profile, {}, recipe), publicSection(profile, {}), backupSection(profile, {}, typed),
+            startSection(profile, {}), clusterSection(profile, {}),
             { title: _("Settings"), folded: true, fields: settings.filter(one => !one.required) },
         ] : [],
     ];

@@ -9,6 +9,7 @@ import { lookup } from "../lib/lookup.js";
 import { store } from "../lib/store.js";
 import { adminButton, card, facts, loaded, needsAdmin, subtle, table } from "../lib/widgets.js";
 import { auditCard } from "./audit.js";
+import { exposureCards } from "./exposure.js";
 
 const forms = () => import("../actions/node-forms.js");
 
@@ -37,7 +38,7 @@ const staffTable = ({ values }) => table([_("Name"), _("Role"), ""], (values?.ac
 const fromProfile = content => store.admin ? loaded(lookup(["profile", "show", "--json"], 60), content) : needsAdmin();
 
 /** @param {Status} status */
-export const view = ({ vpn, security }) => [h(
+const accountCards = ({ vpn, security }) => h(
     "div.rf-columns", {},
     card("vpn", "VPN", table([_("Device"), ""], vpn.peers.map(peerRow), _("The profile has no VPN peers.")),
          adminButton(_("Add device"), async () => (await forms()).addPeer(), { small: true })),
@@ -49,4 +50,7 @@ export const view = ({ vpn, security }) => [h(
         [_("SSH from"), security.ssh_from?.join(", ") ?? _("Everywhere")],
         [_("Cockpit from"), security.cockpit_from?.join(", ") ?? _("Everywhere")],
         [_("One-time codes"), security.totp ? _("Yes") : _("No")],
-    ]))), auditCard()];
+    ])));
+
+/** @param {Status} status */
+export const view = status => [accountCards(status), exposureCards(status), auditCard()];

@@ -9,6 +9,7 @@ import { sizeOf, snapshotsOf } from "../lib/lookup.js";
 import { current, mayRead, store } from "../lib/store.js";
 import { adminButton, age, alert, card, externalLink, facts, guestButton, loaded, needsAdmin, row, state, subtle,
     table } from "../lib/widgets.js";
+import { guestExposure } from "./exposure.js";
 import { backupActions, backupTable } from "./backups.js";
 import { applicationLink, guestActions, guestForms, guestHealth, guestRole, guestTable, powerActions }
     from "./guest-table.js";
@@ -63,7 +64,8 @@ function details(status, guest) {
         [_("Domain controller"), guest.directory],
         [_("Node"), host ? externalLink(host.cockpit, host.id) : guest.node ?? status.node.id],
         [_("Failover"), guest.ha && (guest.ha.protected ? state(verdict("success", _("Protected"))) : guest.ha.detail)],
-        [_("Address"), guest.address && [guest.address, subtle(guest.fqdn)]],
+        [_("Address"), guest.address && [guest.address, subtle(guest.address6), subtle(guest.fqdn)]],
+        [_("Public"), guestExposure(status, guest.name)],
         [_("Size"), sizes && `${sizes.cores} vCPU · ${memorySize(sizes.memory)} RAM · ${size(sizes.disk)}`],
     ]);
 }

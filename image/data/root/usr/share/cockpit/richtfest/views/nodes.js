@@ -44,6 +44,9 @@ const nodeFacts = ({ node, network }) => facts([
     [_("Address"), node.addresses],
     [_("Network"), [state(network.healthy ? verdict("success", _("Healthy")) : verdict("danger", _("Unhealthy"))),
                     [network.problem, ...network.warnings].map(text => subtle(text))]],
+    [_("Storage links"), network.links?.length
+        ? network.links.map(link => [`${link.name}: ${link.address}`, subtle(link.problem ?? link.interface)])
+        : undefined],
     [_("Version"), node.version],
     [_("Uptime"), duration(node.uptime)],
 ]);
