@@ -167,7 +167,7 @@ iso:
 
 ## make bench     the figures of docs/benchmarks.md (ROWS=quick: only the installation and the 512 MiB run)
 bench: deps
-	@tests/deps.sh tests/network/packages.txt
+	@tests/deps.sh tests/network/packages.txt tests/bench/packages.txt
 	$(MAKE) iso
 	$(PYTHON) tests/bench/bench.py $(if $(ROWS),--rows $(ROWS))
 

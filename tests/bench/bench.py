@@ -30,6 +30,7 @@ import backups  # noqa: E402
 import first_boot  # noqa: E402
 import fleet  # noqa: E402
 import fleet_answers  # noqa: E402
+import forwarding  # noqa: E402
 import guests  # noqa: E402
 import imports  # noqa: E402
 import join  # noqa: E402
@@ -277,6 +278,10 @@ def rows_check(table, _options, _folder):
     check.rows(table.add, PROGRAM)
 
 
+def rows_forwarding(table, _options, folder):
+    forwarding.rows(table.add, f"{folder}/forwarding")
+
+
 def rows_backup(table, options, folder):
     backups.rows(table.add, f"{folder}/backup", PROGRAM, options.gigabytes)
 
@@ -342,7 +347,7 @@ ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_i
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
         "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives,
         "restore": rows_restore, "first-boot": rows_first_boot, "fleet": rows_fleet,
-        "fleet-answers": rows_fleet_answers, "page-scale": rows_page_scale}
+        "fleet-answers": rows_fleet_answers, "page-scale": rows_page_scale, "forwarding": rows_forwarding}
 ON_REQUEST = {"quick": rows_quick, "complete-restore": rows_complete_restore, "pool-io": rows_pool_io,
               "pool-moves": rows_pool_moves, "pool-failover": rows_pool_failover}
 

@@ -15,6 +15,7 @@ import time
 import pytest
 
 from rehearsal_admin import revoke_an_admin
+from rehearsal_compose import publish_a_compose_file
 from rehearsal_edit import change_the_crm
 from rehearsal_emulated import emulated, roll_back_the_controller, send_a_large_request, use_the_kernels_mounts
 from rehearsal_fleet import manage_from_a_workstation
@@ -25,6 +26,7 @@ from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_ho
                               failing_probes, kill_restore, restic, run_backup_timer)
 from rehearsal_person import follow_one_person
 from rehearsal_pool import move_the_drives
+from rehearsal_public import limit_the_crm, serve_mail
 from rehearsal_second_site import continue_at_second_site
 from rehearsal_support import open_cockpit_through_the_vpn, write_a_bug_report
 from rehearsal_swarm import HOST as STACK_HOST, serve_a_stack
@@ -34,9 +36,7 @@ from richtfest_lab.clients import rdp, web
 from richtfest_lab.clients.laptop import Laptop
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.guests import compose_sample
 from richtfest_lab.inputs.copies import Copies, version_of
-from richtfest_lab.native.bench import add_images, set_native
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.mailbox import PASSWORD, mail_server
 from richtfest_lab.network.pki import Authority
@@ -529,25 +529,22 @@ def test_an_old_server_is_imported_and_retired(node, tmp_path):
 
 
 def test_a_compose_file_is_published_under_its_hostname(node, office, program):
-    profile = node.path(f"{STATE}/profile.yaml")
-    before = profile.read_text()
-    add_images(node, program, ["containers"])
-    set_native(node, "app", True)
-    guest = {"name": "app", "recipe": "containers", "cores": 1, "disk": "10 GB", "address": "10.20.0.41",
-             "backup": False, "settings": compose_sample.settings()}
-    profile.write_text(before.replace("\nguests:\n", f"\nguests:\n  - {json.dumps(guest)}\n"))
-    node.succeed("apply", "--node")
-    assert web.Site(compose_sample.HOST, office.site.port, office.site.authority).ask("GET", "/").text == "Grüße\n"
-    node.virsh("destroy", "app")
-    profile.write_text(before)
-    node.succeed("guest", "delete", "app", "--with-its-disk")
-    node.succeed("apply", "--node")
+    publish_a_compose_file(node, office, program)
     assert_healthy(node)
 
 
 def test_a_swarm_serves_a_stack(node, office, program):
     serve_a_stack(node, web.Site(STACK_HOST, office.site.port, office.site.authority), program)
     assert_healthy(node)
+
+
+def test_a_mail_server_receives_and_sends_on_its_own_addresses(node, provider, program, tmp_path):
+    serve_mail(node, provider, program, tmp_path)
+    assert_healthy(node)
+
+
+def test_the_crm_is_limited_to_the_office_and_the_vpn(node, laptop):
+    limit_the_crm(node, laptop)
 
 
 def test_users_find_their_data_after_a_reboot(node, office, party, letter, phones, departed, tmp_path):

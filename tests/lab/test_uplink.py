@@ -281,3 +281,40 @@ def test_a_dead_uplink_is_reported_and_not_replaced_by_the_private_network(bench
     output = bench.run("richtfest status", check=False)[1]
     assert "NOT healthy: the network" in output and "the clock is not synchronized" in output
     assert "the node has no default route" in change(bench, profile())
+
+
+def links(*entries):
+    return profile(f"{STATIC}, match: {{mac: '{mac(0)}'}}", f"links: {json.dumps(entries)}")
+
+
+@pytest.mark.long
+def test_storage_links_are_added_changed_rolled_back_and_removed(bench):
+    bench.provider("""ip link add link port0 name private up type vlan id 40; ip address add 192.168.40.1/24 dev private
+        ip link add link port1 name tagged up type vlan id 42; ip address add 192.168.42.1/24 dev tagged
+        ip address add 192.168.41.1/24 dev port1""")
+    route(bench, "port0")
+    node(bench, links(), 0, 1)
+    private = {"name": "private", "vlan": 40, "mtu": 1400, "address": "192.168.40.11/24"}
+    san = {"name": "san", "mac": mac(1), "mtu": 1450, "address": "192.168.41.11/24"}
+    tagged = {"name": "tagged", "mac": mac(1), "vlan": 42, "mtu": 1300, "address": "192.168.42.11/24"}
+    change(bench, links(private, san, tagged))
+    assert all(bench.reachable(f"192.168.{network}.11") for network in (40, 41, 42))
+    assert bench.sh("cd /sys/class/net; cat eth0/mtu rfs-private/mtu eth1/mtu rfs-tagged/mtu").split() == [
+        "1500", "1400", "1450", "1300"]
+    assert [link.get("problem") for link in network_status(bench)["links"]] == [None] * 3
+    assert bench.default_routes() == {("eth0", GATEWAY)}
+
+    assert "no NIC has the MAC address" in change(bench, links(san | {"mac": mac(2)}), 2)
+    wrong = links(private | {"vlan": 50}).replace(f"gateway: {GATEWAY}", "gateway: 198.51.100.99")
+    assert "the previous network configuration was restored" in change(bench, wrong, 2)
+    assert all(bench.reachable(f"192.168.{network}.11") for network in (40, 41, 42))
+
+    index = bench.sh("cat /sys/class/net/rfs-tagged/ifindex")
+    change(bench, links(tagged))
+    assert bench.sh("cat /sys/class/net/rfs-tagged/ifindex") == index and bench.reachable("192.168.42.11")
+    assert not {"192.168.40.11/24", "192.168.41.11/24"} & set(bench.sh("ip -br address").split())
+    bench.unplug(1)
+    assert "no interface has 192.168.42.11/24" in network_status(bench)["links"][0]["problem"]
+    bench.plug(1)
+    change(bench, links())
+    assert "192.168.4" not in bench.sh("ip -br address") and bench.reachable(ADDRESS)

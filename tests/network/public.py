@@ -245,7 +245,8 @@ class Single(Probes):
         return f"{record['router6'].removesuffix('1/64')}{int(GUESTS[guest].rpartition('.')[2]):x}"
 
     def configure_ipv6(self, guest: str) -> None:
-        self.sh(guest, f"ip address replace {self.address6(guest)} dev eth0; ip route replace default via fe80::1 dev eth0")
+        self.sh(guest, f"ip address replace {self.address6(guest)} dev eth0; "
+                       "ip route replace default via fe80::1 dev eth0")
 
 
 class Pair(Probes, Mesh):

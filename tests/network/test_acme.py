@@ -99,7 +99,7 @@ class Authority(Machine):
 class Node(Machine):
     """`richtfest recipe seed --state` writes into the folder what a node's run would."""
 
-    def configure(self):
+    def configure(self, sources=None):
         """A run of the node, as far as the proxy's files go. What it wrote of the issuers."""
         profile = self.folder / "var/lib/richtfest/profile.yaml"
         profile.parent.mkdir(exist_ok=True)
@@ -107,6 +107,8 @@ class Node(Machine):
         assert "  tls: acme\n" in text
         # HOST is the only name in this test's DNS.
         text = re.sub(r"(?m)^  - name: (?!dc1\n|crm\n).*\n    recipe: .*\n(    .*\n)+", "", text)
+        if sources:
+            text = text.replace("  - name: crm\n", f"  - name: crm\n    public: {{from: {json.dumps(sources)}}}\n")
         profile.write_text(text.replace("  tls: acme\n", f"  tls: acme\n  acme_directory: {DIRECTORY}\n  email: ops@msp.example\n"))
         run(PROGRAM, "recipe", "seed", profile, "crm", "--output", self.folder / "seed.iso", "--state", self.folder, "--proxy")
         lines = (self.folder / "etc/richtfest/proxy/Caddyfile").read_text().split()
@@ -209,3 +211,18 @@ def test_without_the_authority_the_own_ca_signs_and_status_says_so(world):
     node.start()
     node.until("ACME was not retried", lambda: authority.shown(authority.root))
     assert node.own_ca() == (False, False)
+
+
+def test_a_limited_hostname_gets_its_certificate_and_refuses_the_authority(world):
+    authority, node = world
+    office = "203.0.113.77"
+    run("ip", "-n", authority.space, "addr", "add", f"{office}/24", "dev", "eth0")
+    authority.start()
+    trust(node, authority)
+    node.configure([f"{office}/32", "2001:db8::/48", "vpn"])
+    node.start()
+    node.until("no certificate by ACME", lambda: authority.shown(authority.root))
+    curl = ["curl", "--silent", "--cacert", authority.root, "--write-out", " %{http_code}", f"https://{HOST}/"]
+    refused = run(*authority.argv(*curl, "--header", f"X-Forwarded-For: {office}")).stdout
+    assert refused == f"Forbidden: this site is not available from {HOSTS[AUTHORITY]}. 403"
+    assert run(*authority.argv(*curl, "--interface", office)).stdout == " 502"  # there is no guest

@@ -17,6 +17,7 @@ USER, PASSWORD = "office@test.example", "p@ss:w/rd%20 +'\"$x#"
 class Mailbox:
     def __init__(self) -> None:
         self.messages: list[Any] = []
+        self.clients: list[str] = []  # the address that each message came from
         self.password, self.logins = PASSWORD, 0
         self.refusals: dict[str, str] = {}  # the reply to AUTH, MAIL or RCPT; after a 421 to AUTH, the server hangs up
         self.resets = 0
@@ -48,7 +49,8 @@ class Mailbox:
         self.logins += 1
         return AuthResult(success=tuple(login) == (USER.encode(), self.password.encode()), handled=False)
 
-    async def handle_DATA(self, _server: object, _session: object, envelope: Any) -> str:  # noqa: N802
+    async def handle_DATA(self, _server: object, session: Any, envelope: Any) -> str:  # noqa: N802
+        self.clients.append(session.peer[0])
         self.messages.append(email.message_from_bytes(envelope.content, policy=email.policy.default))
         return "250 OK"
 

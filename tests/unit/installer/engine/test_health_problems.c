@@ -14,7 +14,8 @@ enum { HOUR = 3600, DAY = 24 * HOUR };
 /* Together, these trigger every check. */
 static const char troubled[] =
     "{'time':1000000,'arrays':[{'name':'data','state':'degraded','members':2,'working':1}],"
-    "'network':{'healthy':false,'problem':'the gateway does not answer','mesh':[{'node':'n3','connected':false}]},"
+    "'network':{'healthy':false,'problem':'the gateway does not answer','mesh':[{'node':'n3','connected':false}],"
+    "'public_problem':'an address is missing','links':[{'name':'san','problem':'no carrier'}]},"
     "'cluster':{'healthy':false,'problem':'unconfirmed','majority':false,"
     "'peers':[{'node':'n2','reachable':false},{'node':'n3','reachable':true},{'node':'n4','reachable':true}],"
     "'profile_problems':[{'key':'cluster-profile','message':'this node keeps its previous profile','fails':false}],"
@@ -123,9 +124,9 @@ static void only_some_problems_fail_the_status(void **state)
 {
     (void)state;
     static const char *const rows[][2] = {
-        {troubled,
-         "NOT healthy: the network, the cluster membership, a disk, an array, pool bulk, guest crm, guest cloud, the "
-         "backups, a disk image, the last run, the audit log;"},
+        {troubled, "NOT healthy: the network, the public ports, link san, the cluster membership, a disk, an array, "
+                   "pool bulk, guest crm, guest cloud, the "
+                   "backups, a disk image, the last run, the audit log;"},
         {locked, "NOT healthy: the encryption, the images volume;"},
         {"{" ARRAYS ",'smart':[{'passed':false,'warning':'failed'}]}", "NOT healthy: a disk;"},
         {"{" ARRAYS ",'smart':[{'passed':true,'warning':'worn'}]}", "\nAll healthy.\n"},
