@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/catalog/compose_stack.h"
 #include "postinstall/catalog/recipe.h"
 #include "profiles/schema/uplink.h"
 #include "raid/disk/present.h"
@@ -62,6 +63,8 @@ static json_t *stored_counts(const char *node_id)
     if (!stored || strcmp(stored->node.id, node_id) != 0)
         return counts;
     rf_guests_review(stored, rf_recipes_dir(), &ignored, &stored->deprecated);
+    if (!ignored.count)
+        rf_stacks_review(stored, rf_recipes_dir());
     for (size_t i = 0; i < stored->deprecated.count; i++) {
         rf_autofree char *key = identity(&stored->deprecated.items[i]);
         json_object_set_new_nocheck(counts, key, json_integer(rf_json_integer(counts, key, 0) + 1));

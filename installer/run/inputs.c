@@ -8,6 +8,7 @@
 #include "base/run/command.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/live_network.h"
+#include "postinstall/catalog/compose_stack.h"
 #include "postinstall/catalog/recipe.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/secrets/handover.h"
@@ -19,6 +20,8 @@
 static void check_beyond_schema(rf_profile *profile, rf_problems *problems)
 {
     rf_guests_review(profile, rf_recipes_dir(), problems, &profile->deprecated);
+    if (!problems->count)
+        rf_stacks_review(profile, rf_recipes_dir());
     rf_handover_check(profile, problems);
     rf_deprecated_refuse(profile, problems);
 }

@@ -10,6 +10,7 @@
 #include "installer/run/warnings_access.h"
 #include "installer/run/warnings_names.h"
 #include "postinstall/catalog/compose_review.h"
+#include "postinstall/catalog/compose_stack.h"
 #include "profiles/schema/patterns_backup.h"
 #include "profiles/yaml/node.h"
 
@@ -199,7 +200,9 @@ static void warn_guest(const struct rf_node_guest *guest, size_t index, rf_probl
 static void warn_compose(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
     rf_autofree char *key = rf_format("guests[%zu].settings.compose", index);
-    rf_autojson json_t *found = rf_compose_review(guest->settings, guest->address);
+    rf_autojson json_t *stack = rf_stack_of(guest->node->profile, guest->asked, guest->recipe);
+    rf_autojson json_t *found =
+        stack ? json_incref(json_object_get(stack, "warnings")) : rf_compose_review(guest->settings, guest->address);
     for (size_t i = 0; i < json_array_size(found); i++)
         rf_profile_problem(guest->node->profile, warnings, key, "%s", json_string_value(json_array_get(found, i)));
 }

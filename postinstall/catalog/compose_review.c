@@ -5,25 +5,23 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/catalog/compose_mount.h"
+#include "postinstall/catalog/compose_variables.h"
 
-#include <ctype.h>
 #include <stdbool.h>
 #include <string.h>
 #include <yaml.h>
 
-#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
-#define UNKNOWN "\x01" /* stands for a value that only the guest knows */
-
-enum { MESSAGES_MAX = 50, MOUNTS_MAX = 1000, NESTING_MAX = 8, TEXT_MAX = 4096 };
+enum { MESSAGES_MAX = 50, MOUNTS_MAX = 1000, TEXT_MAX = 4096 };
 
 struct review {
     yaml_document_t document;
     const json_t *settings;
     const char *address;
-    const char *directory;     /* of this compose file in the project: "" or with a final slash */
-    json_t *values, *messages; /* the second is a set */
-    json_t *included;          /* the set of supplied compose files that `include` names */
-    json_t *unsupplied;        /* mounts by their path with a final slash: whether a container may write there */
+    const char *directory; /* of this compose file in the project: "" or with a final slash */
+    json_t *messages;      /* a set */
+    json_t *included;      /* the set of supplied compose files that `include` names */
+    json_t *unsupplied;    /* mounts by their path with a final slash: whether a container may write there */
+    struct rf_compose_variables *variables;
     bool *visited;
     bool published, loopback;
 };
@@ -65,65 +63,20 @@ static const char *supplied(const struct review *review, const char *path)
     return NULL;
 }
 
-static void collect_values(struct review *review)
-{
-    rf_autofree char *own = in_project(review, ".env");
-    rf_autofree char *lines = rf_format("%s\n%s", supplied(review, own) ?: "", supplied(review, ".env") ?: "");
-    const json_t *passwords = json_object_get(review->settings, "passwords");
-    for (char *rest = lines, *line; (line = strsep(&rest, "\r\n"));) {
-        line += rf_starts_with(line, "export ") ? strlen("export ") : strspn(line, " \t");
-        const size_t length = strspn(line, NAME_LETTERS);
-        const char *value = line + length + strspn(line + length, "=: ");
-        json_object_setn_new(review->values, line, length, json_string(strpbrk(value, "$\"'#") ? UNKNOWN : value));
-    }
-    json_object_update(review->values, json_object_get(review->settings, "variables"));
-    for (size_t i = 0; i < json_array_size(passwords); i++)
-        json_object_set_new(review->values, json_string_value(json_array_get(passwords, i)), json_string(UNKNOWN));
-}
-
-static size_t until_closing_brace(const char *text)
-{
-    size_t at = 0;
-    for (int open = 1; text[at] && (open += (text[at] == '{') - (text[at] == '}')) > 0;)
-        at++;
-    return at;
-}
-
-static char *expand(struct review *review, const char *text, unsigned depth);
-
-/* `expression` is NAME, followed by an optional operator such as ":-" and its text. */
-static char *substitute(struct review *review, const char *expression, unsigned depth)
-{
-    const size_t length = strspn(expression, NAME_LETTERS);
-    const char *value = json_string_value(json_object_getn(review->values, expression, length));
-    const bool strict = expression[length] == ':', set = value && (*value || !strict);
-    const char *operation = expression + length + strict;
-    if (*operation == (set ? '+' : '-'))
-        return depth < NESTING_MAX ? expand(review, operation + 1, depth + 1) : rf_strdup(UNKNOWN);
-    if (set || *operation == '+')
-        return rf_format("%.*s", TEXT_MAX, set ? value : "");
-    report(review, "%.*s has no value; add it to `variables` or `passwords`", (int)length, expression);
-    return rf_strdup(UNKNOWN);
-}
-
 /* The start of the interpolated text. */
-static char *expand(struct review *review, const char *text, unsigned depth)
+static char *expand(struct review *review, const char *text)
 {
-    char *result = rf_strdup("");
-    while (*text) {
-        const bool braced = text[0] == '$' && text[1] == '{';
-        const char *name = text + 1 + braced;
-        const bool variable = *text == '$' && (isalpha((unsigned char)*name) || *name == '_');
-        const size_t length = !variable ? strcspn(text, "$") ?: 1
-                              : braced  ? until_closing_brace(name)
-                                        : strspn(name, NAME_LETTERS);
-        rf_autofree char *piece = rf_format("%.*s", (int)length, variable ? name : text);
-        rf_autofree char *value = variable ? substitute(review, piece, depth) : NULL;
-        if (strlen(result) < TEXT_MAX)
-            rf_append(&result, "%.*s", TEXT_MAX, value ?: piece);
-        text = variable ? name + length + (braced && name[length]) : text + length + (strncmp(text, "$$", 2) == 0);
+    rf_autofree char *template = rf_compose_template(review->variables, text);
+    rf_autofree char *value = rf_compose_assumed(review->variables, template);
+    rf_autojson json_t *unset = json_object();
+    const char *name;
+    json_t *ignored;
+    rf_compose_unset(review->variables, template, unset);
+    json_object_foreach(unset, name, ignored)
+    {
+        report(review, "%s has no value; add it to `variables` or `passwords`", name);
     }
-    return result;
+    return rf_format("%.*s", TEXT_MAX, value);
 }
 
 static const char *scalar(const yaml_node_t *node)
@@ -139,7 +92,7 @@ static char *member(struct review *review, const yaml_node_t *map, const char *k
     for (const yaml_node_pair_t *pair = map->data.mapping.pairs.start; pair < map->data.mapping.pairs.top; pair++)
         if (strcmp(scalar(yaml_document_get_node(&review->document, pair->key)), key) == 0) {
             const char *text = scalar(yaml_document_get_node(&review->document, pair->value));
-            return strnlen(text, TEXT_MAX) < TEXT_MAX ? expand(review, text, 0) : rf_strdup(UNKNOWN);
+            return strnlen(text, TEXT_MAX) < TEXT_MAX ? expand(review, text) : rf_strdup(RF_COMPOSE_UNKNOWN);
         }
     return rf_strdup("");
 }
@@ -147,13 +100,13 @@ static char *member(struct review *review, const yaml_node_t *map, const char *k
 /* An entry in the short syntax, or `key` of one in the long syntax. */
 static char *entry_text(struct review *review, const yaml_node_t *node, const char *key)
 {
-    return node->type == YAML_SCALAR_NODE ? expand(review, scalar(node), 0) : member(review, node, key);
+    return node->type == YAML_SCALAR_NODE ? expand(review, scalar(node)) : member(review, node, key);
 }
 
 static void require_file(struct review *review, const char *path)
 {
     rf_autofree char *name = in_project(review, path);
-    if (*path && *path != '/' && !strstr(path, UNKNOWN) && !supplied(review, name))
+    if (*path && *path != '/' && !strstr(path, RF_COMPOSE_UNKNOWN) && !supplied(review, name))
         report(review, "the file %.200s is missing; add it to `files`", name);
 }
 
@@ -189,7 +142,7 @@ static bool supplies(const struct review *review, const char *name)
 
 static void review_mount(struct review *review, const char *source, const char *target, bool read_only)
 {
-    if (*source == '/' || *source == '~' || !source[strspn(source, "./")] || strstr(source, UNKNOWN))
+    if (*source == '/' || *source == '~' || !source[strspn(source, "./")] || strstr(source, RF_COMPOSE_UNKNOWN))
         return;
     rf_autofree char *path = in_project(review, source);
     rf_autofree char *joined = rf_format("%s/", path), *name = rf_replace(joined, "//", "/");
@@ -256,7 +209,7 @@ static void review_port(struct review *review, const yaml_node_t *node)
     rf_autofree char *text =
         node->type == YAML_SCALAR_NODE ? rf_strdup(given) : rf_format("%s:%s:/%s", host, given, protocol);
     char *target = strrchr(text, ':'), *end;
-    if (strstr(text, UNKNOWN))
+    if (strstr(text, RF_COMPOSE_UNKNOWN))
         review->published = true;
     if (!target || strstr(target, "/udp"))
         return;
@@ -323,7 +276,7 @@ static void review_node(struct review *review, const yaml_node_t *node)
                 {"volumes", review_volume},
                 {"ports", review_port},
                 {"network_mode", review_network_mode}};
-    free(expand(review, scalar(node), 0));
+    free(expand(review, scalar(node)));
     if (node->type != YAML_MAPPING_NODE)
         return;
     for (const yaml_node_pair_t *pair = node->data.mapping.pairs.start; pair < node->data.mapping.pairs.top; pair++)
@@ -336,15 +289,15 @@ static void review_document(struct review *review)
 {
     const yaml_document_t *document = &review->document;
     rf_autofree bool *visited = rf_alloc((size_t)(document->nodes.top - document->nodes.start) + 1);
-    rf_autojson json_t *values =
-        json_pack("{s:s,s:s,s:s,s:s}", "HOME", "/root", "PATH", UNKNOWN, "PWD", ".", "COMPOSE_PROJECT_NAME", "app");
+    rf_autofree char *own = in_project(review, ".env");
+    rf_autofree char *dotenv = rf_format("%s\n%s", supplied(review, own) ?: "", supplied(review, ".env") ?: "");
+    rf_autovariables struct rf_compose_variables *variables = rf_compose_variables_new(review->settings, dotenv);
     review->visited = visited;
-    review->values = values;
-    collect_values(review);
+    review->variables = variables;
     for (const yaml_node_t *node = document->nodes.start; node < document->nodes.top; node++)
         review_node(review, node);
     review->visited = NULL;
-    review->values = NULL;
+    review->variables = NULL;
 }
 
 static void review_text(struct review *review, const char *path, const char *text)

@@ -6,6 +6,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/guest/programs.h"
+#include "postinstall/guest/stack.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
@@ -28,7 +29,7 @@ enum {
 
 void rf_configure_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_HEX])
 {
-    rf_autojson json_t *description = rf_description(guest);
+    rf_autojson json_t *description = rf_description_with_stack(guest);
     rf_autofree char *text = rf_json_text(description);
     rf_sha256(text, strlen(text), ret_hex);
 }
@@ -123,7 +124,7 @@ static int document_of(const struct rf_node_guest *guest, char **ret_document, c
 {
     rf_autofree char *authority = rf_ca_certificate(guest->node), *certificate = rf_guest_certificate(guest);
     rf_autosecret char *key = NULL;
-    rf_autojson json_t *description = rf_description(guest), *loaded = rf_secret_load(guest);
+    rf_autojson json_t *description = rf_description_with_stack(guest), *loaded = rf_secret_load(guest);
     rf_autojson json_t *secrets = loaded ? json_incref(loaded) : json_object();
     if (!rf_guest_certificate_good(guest, certificate)) {
         free(RF_STEAL(certificate));

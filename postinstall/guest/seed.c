@@ -8,6 +8,7 @@
 #include "postinstall/catalog/user_data.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/iso.h"
+#include "postinstall/guest/stack.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/model/description.h"
 #include "postinstall/model/ipv6.h"
@@ -22,7 +23,7 @@ char *rf_seed_meta_data(const struct rf_node_guest *guest, const char *authority
                         const json_t *secrets)
 {
     rf_autojson json_t *meta = json_object();
-    json_t *description = rf_description(guest);
+    json_t *description = rf_description_with_stack(guest);
     rf_description_add(description, authority, certificate, secrets);
     json_object_set_new(meta, "instance-id", json_string(guest->uuid));
     json_object_set_new(meta, "local-hostname", json_string(guest->asked->name));

@@ -85,13 +85,24 @@ def without_routing_mesh(guest):
     return guest | {"backup": False}
 
 
+def as_published(guest):
+    """With Compose's features that published stacks use."""
+    if "settings" in guest:
+        settings = guest["settings"]
+        settings["files"].append({"path": ".env", "text": f"VERSION={settings.pop('variables')['VERSION']}\n"})
+        settings["compose"] = "name: shop\nnetworks: {proxy: {external: true}}\n" + settings["compose"].replace(
+            "configs: [{source: page, target: /page.txt}]",
+            'volumes: ["./page.txt:/page.txt:ro", "./site:/site"]\n    networks: [proxy]')
+    return guest
+
+
 def serve_a_stack(node, site, program):
     profile = node.path(f"{STATE}/profile.yaml")
     before = profile.read_text()
     add_images(node, program, ["swarm"])
     for name in ("app1", "app2"):
         set_native(node, name, True)
-    added = "".join(f"  - {json.dumps(without_routing_mesh(guest))}\n" for guest in guests("v1"))
+    added = "".join(f"  - {json.dumps(as_published(without_routing_mesh(guest)))}\n" for guest in guests("v1"))
     profile.write_text(before.replace("\nguests:\n", f"\nguests:\n{added}"))
     try:
         with registry(node):

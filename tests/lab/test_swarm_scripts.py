@@ -7,18 +7,21 @@ import json
 import os
 import pathlib
 import shutil
+import subprocess
+import tempfile
 
 import pytest
+import yaml
 
 from rehearsal_swarm import guests
-from richtfest_lab.benches.container import ip, wait_for
+from richtfest_lab.benches.container import TOP, ip, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests.container import GuestContainer
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.pki import Authority
 from richtfest_lab.network.registry import IMAGE, PORT, publish
 from richtfest_lab.nodes.container_node import CLIENTS, in_network
-from richtfest_lab.suite import LOGS
+from richtfest_lab.suite import LOGS, PROGRAM
 
 pytestmark = pytest.mark.long
 PASSWORD = "GeneratedPassword0123456789abcde"
@@ -69,11 +72,23 @@ def swarm():
     shutil.rmtree(folder)
 
 
-def deploy(manager, version, workers=("app2",), edit=lambda text: text):
+def described(settings, workers=("app2",), name="app1"):
+    """What the node tells a guest about the stack, even if `check` refuses it for a new node."""
+    profile = yaml.safe_load((TOP / "profiles/musterkunde.yaml").read_text())
+    profile["guests"] = [{"name": "app1", "recipe": "swarm", "settings": settings},
+                         *({"name": worker, "recipe": "swarm", "joins": "app1"} for worker in workers)]
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run([PROGRAM, "recipe", "seed", "-", name, "--output", f"{folder}/seed"], cwd=TOP, check=True,
+                       input=json.dumps(profile), text=True, env=os.environ | {"RICHTFEST_EXISTING_NODE": "1"})
+        seed = json.loads(subprocess.check_output(["bsdtar", "-xOf", f"{folder}/seed", "meta-data"]))["richtfest"]
+    return {key: seed[key] for key in ("settings", "workers", "stack", "directories") if key in seed}
+
+
+def deploy(manager, version, workers=("app2",), edit=lambda text: text, files=()):
     settings = guests(version)[0]["settings"]
     settings["compose"] = edit(settings["compose"].replace("interval: 15s", "interval: 1s"))
-    settings["files"].append({"path": "app.env", "text": "A=${APP_PASSWORD}\n"})
-    done = manager.configure(settings=settings, workers=workers,
+    settings["files"] += [{"path": "app.env", "text": "A=${APP_PASSWORD}\n"}, *files]
+    done = manager.configure(**described(settings, workers),
                              **{"security-credentials": {"variable.APP_PASSWORD": PASSWORD}})
     assert PASSWORD not in done.stdout
     return done
@@ -123,24 +138,13 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
 @pytest.mark.parametrize(("old", "new", "reason"), [
     ("init: true", "environment: [A=$UNSET]", "uses UNSET without a value"),
     ("init: true", "volumes: [/srv/data:/data]", "would find /srv/data empty"),
-    ("init: true", "volumes: ['./conf:/conf:ro']", "mounts a relative path"),
-    ("init: true", "volumes: ['../conf:/conf:ro']", "mounts a relative path"),
-    ("init: true", "volumes: [/data]", "would lose /data at each update"),
-    ("init: true", "build: .", "has `build`"),
-    ("init: true", "mistyped: ${APP_PASSWORD}", "mistyped is not allowed"),
-    ("./page.txt", "./absent.txt", "cannot read absent.txt"),
+    ("init: true", "mistyped: ${APP_PASSWORD}", "does not know the key services.web.mistyped"),
+    ("./page.txt", "/absent.txt", "cannot read /absent.txt"),
     ("replicas: 3", "placement: {constraints: [node.hostname == ap1]}", "this swarm has only app1, app2"),
     ("replicas: 3", "mode: global", "cannot change the mode of service web"),
-    ("8080:", "127.0.0.1:8080:", "on all addresses"),
     ("services:\n", "networks: {default: {internal: true}}\nservices:\n", "options of the network default"),
-    ("services:\n", "services:\n  b: {image: b, secrets: [nope]}\n", "`secrets` does not define nope"),
-    ("services:\n", "services:\n  b: {image: b, ports: ['8080:1']}\n", "port 8080, as does another"),
-    ("services:\n", "networks: {x: {external: true}}\nservices:\n  b: {image: b, networks: [x]}\n", "x as external"),
-    ("services:\n", "secrets: {s: {external: true}}\nservices:\n  b: {image: b, secrets: [s]}\n", "s as external"),
-    ("init: true", "tmpfs: [/cache]", "which Swarm ignores"),
-    ("services:\n", "services:\n  b: {image: b, deploy: {restart_policy: {condition: always}}}\n", "use one of"),
-    ("services:\n", "secrets: {APP_PASSWORD: {file: ./page.txt}}\nservices:\n", "both a file and a password"),
-    ("8080:", "8081:", "no service publishes TCP port 8080"),
+    ("services:\n", "services:\n  b: {image: b, secrets: [nope]}\n", "add NOPE to `passwords`"),
+    ("{file: ./page.txt}", "{external: true}", "the external config page does not exist"),
 ])
 def test_a_wrong_file_changes_nothing(swarm, old, new, reason):
     done = deploy(swarm[0], "v4", edit=lambda text: text.replace(old, new))
@@ -210,6 +214,58 @@ services:
     assert sorted(port["PublishedPort"] for port in spec["EndpointSpec"]["Ports"]) == [2222, 5353, 5353]
     assert spec["TaskTemplate"]["ContainerSpec"]["Env"] == ["A=007", "B=$C", "D=12:30"]
     assert spec["UpdateConfig"]["FailureAction"] == "rollback" and spec["Mode"]["Replicated"]["Replicas"] == 0
+
+
+def test_a_file_written_for_compose_is_deployed(swarm):
+    more = f"""name: shop
+networks:
+  proxy: {{external: true, name: edge}}
+  inner: {{driver: bridge}}
+secrets:
+  app_password: {{file: ./absent.txt}}
+volumes:
+  db:
+services:
+  shop:
+    image: {IMAGE}
+    init: true
+    command: [/start.sh]
+    depends_on: {{web: {{condition: service_healthy}}}}
+    networks: [proxy, inner]
+    secrets: [app_password]
+    mem_limit: 64m
+    tmpfs: /cache:size=1m
+    environment: {{SIGNUP: "${{SIGNUP:-true}}", DEBUG: false, GREETING: }}
+    volumes: ["${{PREFIX}}db:/db", "./start.sh:/start.sh:ro", "./conf:/conf:ro", "./data:/data", "/srv/shop:/shop"]
+"""
+    script = "#!/bin/sh\necho $SIGNUP $DEBUG $GREETING $(busybox cat /conf/a/b /run/secrets/*) >/data/seen\n"
+    files = {".env": "export SIGNUP=false # no\nPREFIX=\nGREETING='$1 \U0001f600'\n", "conf/a/b": "nested\n",
+             "start.sh": script + "echo 1 >/db/x; echo 2 >/shop/x; exec busybox sleep 999\n"}
+    manager, _ = swarm
+    done = deploy(manager, "v3", edit=lambda text: text.replace("services:\n", more),
+                  files=[{"path": path, "text": text} for path, text in files.items()])
+    assert done.returncode == 0 and "created the external network edge" in done.stdout, done.stdout
+    wait_for(manager.path("/srv/shop/x").exists, "the service", 60, 1)
+    assert manager.path("/srv/stack/data/seen").read_text() == f"false false $1 \U0001f600 nested {PASSWORD}\n"
+    assert manager.path("/var/lib/docker/volumes/app_db/_data/x").read_text() == "1\n"
+    task = json.loads(manager.docker("service", "inspect", "app_shop"))[0]["Spec"]["TaskTemplate"]
+    assert task["Placement"]["Constraints"] == ["node.hostname == app1"]
+    assert task["Resources"]["Limits"]["MemoryBytes"] == 64 << 20
+
+
+def test_a_worker_creates_its_host_paths(swarm):
+    service = {"image": IMAGE, "command": ["sh", "-c", "echo 1 >/d/x; exec busybox sleep 999"], "init": True,
+               "volumes": ["./far:/d"], "deploy": {"placement": {"constraints": ["node.role == worker"]}}}
+
+    def edit(text):
+        return text.replace("services:\n", f"services:\n  far: {json.dumps(service)}\n")
+
+    manager, worker = swarm
+    assert deploy(manager, "v3", edit=edit).returncode == 0
+    settings = guests("v3")[0]["settings"]
+    assert worker.configure(**described(settings | {"compose": edit(settings["compose"])}, name="app2")).returncode == 0
+    wait_for(worker.path("/srv/stack/far/x").exists, "the worker's task", 60, 1)
+    assert not manager.path("/srv/stack/far").exists()
 
 
 def test_a_global_job_must_succeed_on_every_guest(swarm):

@@ -37,7 +37,7 @@ settings:
     title: values of the compose file's variables
   files:
     type: files
-    title: text files beside the compose file, for `env_file` and `configs`
+    title: text files beside the compose file, for `.env`, `env_file`, `configs` and relative mounts
   upload_mib:
     type: integer
     min: 1
@@ -63,7 +63,7 @@ configure: [/usr/lib/richtfest/swarm-provision, "-"]
 join: [/usr/lib/richtfest/swarm-join]
 
 backup:
-  paths: [/var/lib/docker/swarm, /var/lib/docker/volumes, /etc/richtfest]
+  paths: [/var/lib/docker/swarm, /var/lib/docker/volumes, /srv/stack, /etc/richtfest]
 
 health:
   seconds: 1200

@@ -1,25 +1,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Deploys the compose file as a stack. A second file adds the secrets and configs."""
+"""Deploys the stack that the node has made of the compose file; postinstall/catalog/compose_stack.h describes it."""
 
 import contextlib
-import copy
 import hashlib
 import json
 import pathlib
-import re
 import shutil
 import time
 from collections.abc import Callable
 
 import guest
-import stack_rules
+import stack_state
+import stack_variables
 import swarm
 import yaml  # type: ignore[import]
 from swarm import Json
 
 SCRATCH = "/run/richtfest-stack"  # holds passwords, and exists only during a deployment
 PROJECT = SCRATCH + "/p" * 8  # so that a relative path with ".." stays in there, and is recognized
-COMPOSE, ADDED = PROJECT + "/compose.yaml", PROJECT + "/.richtfest/added.json"
+GENERATED = SCRATCH + "/generated"
+COMPOSE = PROJECT + "/compose.yaml"
 VOLUMES = swarm.STATE + "/volumes.json"
 SCHEDULE_SECONDS = 60
 STOP_SECONDS = 300
@@ -27,56 +27,59 @@ IMMUTABLE = ("configs", "secrets")
 START_SECONDS = 10  # until Swarm has begun an update, if there is one
 
 
-def write_project(settings: Json) -> None:
+def write_stack(file: Json) -> None:
+    """Docker reads it as YAML, which has no surrogate pairs."""
+    guest.put(COMPOSE, json.dumps(file, ensure_ascii=False).encode("ascii", "backslashreplace"), 0o600)
+
+
+def write_project(settings: Json, stack: Json) -> None:
     shutil.rmtree(SCRATCH, ignore_errors=True)
     guest.directory(SCRATCH, 0o700)
     for file in settings.get("files", []):
         guest.put(f"{PROJECT}/{file['path']}", file["text"], 0o600)
-    guest.put(COMPOSE, settings["compose"], 0o600)
+    for name, text in stack["contents"].items():
+        guest.put(path := f"{GENERATED}/config-{name}", text, 0o600)
+        stack["file"]["configs"][name]["file"] = path
+    write_stack(stack["file"])
 
 
-def check_variables(variables: dict[str, str]) -> None:
-    for number, line in enumerate((guest.get(swarm.GIVEN) or "").splitlines(), 1):
-        if not re.fullmatch(r"\s*(#.*)?|[A-Za-z_]\w*=.+", line):
-            raise swarm.Unusable(f"line {number} of {swarm.GIVEN} is not NAME=VALUE")
-    if reserved := [name for name in variables if name in swarm.ENVIRONMENT or name.startswith("DOCKER_")]:
-        raise swarm.Unusable(f"Docker itself reads the variable {reserved[0]}; choose another name")
-
-
-def resolve(settings: Json, variables: dict[str, str]) -> Json:
+def resolve(variables: dict[str, str]) -> Json:
+    """The node has not seen the values of given secrets, so they can still make the stack unusable."""
     try:
-        if unset := stack_rules.unset_variables(settings["compose"], variables.keys() | swarm.ENVIRONMENT.keys()):
-            raise swarm.Unusable(f"the compose file uses {', '.join(unset)} without a value; add it to `variables` "
-                                 f"or `passwords`, or set it in {swarm.GIVEN}")
         done = swarm.docker("stack", "config", "-c", COMPOSE, variables=variables)
         config = yaml.safe_load(done.stdout)
     except (swarm.DockerError, yaml.YAMLError) as error:
         raise swarm.Unusable(swarm.redacted(str(error))) from error
     if "ignoring IP-address" in done.stderr:
-        raise swarm.Unusable("Swarm publishes a port on all addresses; remove the address or the port from `ports`")
-    if mistakes := [*stack_rules.mistakes(config, settings["port"], SCRATCH),
-                    *stack_rules.unsubstituted(config, settings.get("files", []), set(variables))]:
-        raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
+        raise swarm.Unusable(f"Swarm publishes a port on all addresses; remove the address from {swarm.GIVEN}")
     for name, service in config["services"].items():
+        if any(mount.get("source", "").startswith(SCRATCH) for mount in service.get("volumes", [])):
+            raise swarm.Unusable(f"service {name} gets a relative path from {swarm.GIVEN}; move it to `variables`")
         if empty := [key for key, value in service.get("environment", {}).items() if value is None]:
             guest.note(f"service {name} gets no value for {', '.join(empty)}")
     return config
 
 
-def check_changes(config: Json, members: list[str], present: dict[str, Json], secrets: set[str]) -> None:
-    networks = {network["Name"] for network in swarm.api("GET", "/networks")}
-    existing = {kind: {entry["Spec"]["Name"] for entry in swarm.api("GET", f"/{kind}")} for kind in IMMUTABLE}
+def network_names() -> set[str]:
+    return {network["Name"] for network in swarm.api("GET", "/networks")}
+
+
+def check_changes(config: Json, data: dict[str, list[int]], members: list[str], present: dict[str, Json]) -> None:
     ids = {node["ID"]: node["Description"].get("Hostname", "") for node in swarm.api("GET", "/nodes")}
     known = json.loads(guest.get(VOLUMES) or "{}")
-    if mistakes := [*stack_rules.placement_mistakes(config, members, ids, known.setdefault("places", {})),
-                    *stack_rules.misplaced_readers(config, members, ids, known["places"]),
-                    *stack_rules.late_failures(config, secrets),
-                    *stack_rules.missing_externals(config, existing | {"networks": networks}, secrets),
-                    *stack_rules.changed_networks(config, networks, known.setdefault("networks", {})),
-                    *stack_rules.changed_volumes(config, known.setdefault("options", {})),
-                    *stack_rules.changed_modes(config, present)]:
+    if mistakes := [*stack_state.placement_mistakes(config, data, members, ids, known.setdefault("places", {})),
+                    *stack_state.misplaced_readers(config, members, ids, known["places"]),
+                    *stack_state.changed_networks(config, network_names(), known.setdefault("networks", {})),
+                    *stack_state.changed_volumes(config, known.setdefault("options", {})),
+                    *stack_state.changed_modes(config, present)]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
     guest.put(VOLUMES, json.dumps(known), 0o600)
+
+
+def create_external_networks(config: Json) -> None:
+    for name in sorted(set(stack_state.external_names(config, "networks").values()) - network_names()):
+        swarm.api("POST", "/networks/create", {"Name": name, "Driver": "overlay", "Attachable": True})
+        guest.note(f"created the external network {name}")
 
 
 def versioned(name: str, path: str) -> Json:
@@ -85,7 +88,7 @@ def versioned(name: str, path: str) -> Json:
         digest = hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
     except OSError as error:
         raise swarm.Unusable(f"cannot read {path.removeprefix(PROJECT + '/')}; add it to `files`") from error
-    return {"file": path, "name": f"{swarm.STACK}_{name[:47]}_{digest[:12]}"}
+    return {"file": path.replace("$", "$$"), "name": f"{swarm.STACK}_{name[:47]}_{digest[:12]}"}
 
 
 def failure_action(service: Json) -> str:
@@ -93,61 +96,59 @@ def failure_action(service: Json) -> str:
     return "continue" if service.get("deploy", {}).get("restart_policy", {}).get("condition") == "none" else "rollback"
 
 
-class BlockDumper(yaml.SafeDumper):
-    """In flow style, PyYAML would tag the ports 2222:22 as a number."""
-
-    def serialize_node(self, node: yaml.Node, parent: object, index: object) -> None:
-        if isinstance(node, yaml.CollectionNode):
-            node.flow_style = False
-        super().serialize_node(node, parent, index)
-
-
-def with_value(node: yaml.Node | None, path: list[str], value: str) -> yaml.Node:
-    """A copy, because anchors may share `node`. Nodes keep each scalar's spelling, which Docker reads differently."""
-    if not path:
-        return yaml.ScalarNode("tag:yaml.org,2002:str", value)
-    pairs = {}
-    if isinstance(node := copy.deepcopy(node), yaml.MappingNode):
-        yaml.constructor.SafeConstructor().flatten_mapping(node)
-        pairs = {key.value: child for key, child in node.value}
-    pairs[path[0]] = with_value(pairs.get(path[0]), path[1:], value)
-    return yaml.MappingNode("tag:yaml.org,2002:map", [(with_value(None, [], key), pairs[key]) for key in pairs])
-
-
-def with_failure_actions(text: str, config: Json) -> str:
-    """Not in the second file: when Docker merges a service, it keeps one port per number and one secret per source."""
-    document = yaml.compose(text, yaml.SafeLoader)
+def add_failure_actions(file: Json, config: Json) -> None:
     for name, service in config["services"].items():
         stated = service.get("deploy", {})
         if not stated.get("update_config", {}).get("failure_action") and not stated.get("mode", "").endswith("-job"):
-            document = with_value(document, ["services", name, "deploy", "update_config", "failure_action"],
-                                  failure_action(service))
-    return yaml.serialize(document, Dumper=BlockDumper, allow_unicode=True)
+            update = file["services"][name].setdefault("deploy", {}).setdefault("update_config", {})
+            update["failure_action"] = failure_action(service)
 
 
-def additions(config: Json, passwords: dict[str, str]) -> Json:
-    """`passwords` become secrets of the same name."""
-    added: Json = {kind: {name: entry | versioned(name, entry["file"]) for name, entry in config.get(kind, {}).items()
-                          if entry.get("file")} for kind in IMMUTABLE}
-    for name, value in passwords.items():
-        guest.put(path := f"{PROJECT}/.richtfest/{name}", value, 0o600)
-        added["secrets"][name] = versioned(name, path)
-    return added | {"version": config["version"]}
+def supplied_externals(stack: Json, config: Json, passwords: dict[str, str]) -> dict[str, str]:
+    """The values of the missing external secrets. Docker would notice them only after it has removed services."""
+    values = {}
+    for kind in IMMUTABLE:
+        existing = {entry["Spec"]["Name"] for entry in swarm.api("GET", f"/{kind}")}
+        for key, name in stack_state.external_names(config, kind).items():
+            if name in existing or (kind == "secrets" and key in passwords):
+                continue
+            if kind == "configs":
+                raise swarm.Unusable(f"the external config {key} does not exist; create it in the manager")
+            if (password := stack["secrets"].get(key, key)) not in passwords:
+                raise swarm.Unusable(f"the secret {key} has no value; add {password} to `passwords`, or set it in "
+                                     f"{swarm.GIVEN}")
+            values[key] = passwords[password]
+    return values
+
+
+def add_versions(file: Json, config: Json, secrets: dict[str, str]) -> Json:
+    """Adds `secrets` to the file, and names all configs and secrets by their content. Returns those."""
+    added: Json = {kind: {name: file[kind][name] | versioned(name, entry["file"])
+                          for name, entry in config.get(kind, {}).items() if entry.get("file")} for kind in IMMUTABLE}
+    if twice := added["secrets"].keys() & secrets.keys():
+        raise swarm.Unusable(f"the secret {min(twice)} is both a file and in {swarm.GIVEN}; rename one")
+    for name, value in secrets.items():
+        guest.put(path := f"{GENERATED}/secret-{name}", value, 0o600)
+        twin = name != name.upper() and name.upper() in secrets  # Swarm ignores the case of names
+        added["secrets"][name] = versioned(f"as_{name}" if twin else name, path)
+    for kind in IMMUTABLE:
+        file.setdefault(kind, {}).update(added[kind])
+    return added
 
 
 def stop_former_writers(config: Json, present: dict[str, Json]) -> None:
     """Docker would start a renamed service while its former tasks still write to the same data."""
-    now = {name: stack_rules.written_now(service["Spec"]["TaskTemplate"]) for name, service in present.items()}
-    gains = {name: stack_rules.written(config, name) - now.get(name, set()) for name in config["services"]}
+    now = {name: stack_state.written_now(service["Spec"]["TaskTemplate"]) for name, service in present.items()}
+    gains = {name: stack_state.written(config, name) - now.get(name, set()) for name in config["services"]}
     gained = {path for data in gains.values() for path in data}
     for name, service in present.items():
-        lost = now[name] - stack_rules.written(config, name)
-        if any(stack_rules.intersect(lost, data) for other, data in gains.items() if other != name):
+        lost = now[name] - stack_state.written(config, name)
+        if any(stack_state.intersect(lost, data) for other, data in gains.items() if other != name):
             swarm.api("DELETE", f"/services/{service['ID']}")
     remaining = {service["ID"] for service in swarm.api("GET", "/services")}
     deadline = time.monotonic() + STOP_SECONDS
     while any(task.get("ServiceID") not in remaining and task["Status"]["State"] in ("starting", "running") and
-              stack_rules.intersect(stack_rules.written_now(task["Spec"]), gained)
+              stack_state.intersect(stack_state.written_now(task["Spec"]), gained)
               for task in swarm.api("GET", "/tasks")):
         if time.monotonic() > deadline:
             raise swarm.DockerError("a removed service has not released its data yet; check that its guest is up")
@@ -196,32 +197,28 @@ def remove_unused(added: Json) -> None:
                     swarm.api("DELETE", f"/{kind}/{entry['ID']}")
 
 
-def deploy(settings: Json, members: list[str], once_checked: Callable[[], None]) -> None:
+def deploy(settings: Json, stack: Json, members: list[str], once_checked: Callable[[], None]) -> None:
     """Waits for the rolling updates, but not for new services, which may need a worker that has not joined yet."""
-    passwords = {name: value for name, value in swarm.passwords().items() if name in settings.get("passwords", [])}
-    if twice := swarm.given_secrets().keys() & (passwords.keys() | settings.get("variables", {}).keys()):
-        raise swarm.Unusable(f"both the profile and {swarm.GIVEN} define {min(twice)}; remove one")
-    passwords = swarm.given_secrets() | passwords
-    variables = settings.get("variables", {}) | passwords
+    if stack["errors"]:
+        raise swarm.Unusable("; ".join(stack["errors"]))
+    passwords = stack_variables.passwords(settings)
+    variables = stack_variables.environment(settings, stack["placeholders"], passwords)
     try:
-        check_variables(variables)
-        write_project(settings)
-        config = resolve(settings, variables)
-        added, before = additions(config, passwords), swarm.services()
-        check_changes(config, members, before, set(passwords))
+        write_project(settings, stack)
+        config, before = resolve(variables), swarm.services()
+        added = add_versions(stack["file"], config, passwords | supplied_externals(stack, config, passwords))
+        check_changes(config, stack["data"], members, before)
         once_checked()
+        create_external_networks(config)
         stop_former_writers(config, before)
-        guest.put(COMPOSE, with_failure_actions(settings["compose"], config), 0o600)
-        guest.put(ADDED, json.dumps(added, ensure_ascii=False).replace("$", "$$"), 0o600)
+        add_failure_actions(stack["file"], config)
+        write_stack(stack["file"])
         guest.say("deploying the stack")
-        done = swarm.docker("stack", "deploy", "--detach=true", "--prune", "--with-registry-auth",
-                            "--resolve-image=changed", "-c", COMPOSE, "-c", ADDED, swarm.STACK, variables=variables)
+        swarm.docker("stack", "deploy", "--detach=true", "--prune", "--with-registry-auth", "--resolve-image=changed",
+                     "-c", COMPOSE, swarm.STACK, variables=variables)
     finally:
         shutil.rmtree(SCRATCH, ignore_errors=True)
     replicas = {name: service.get("deploy", {}).get("replicas", 1) for name, service in config["services"].items()}
     guest.put(swarm.SERVICES, json.dumps(replicas), 0o600)
-    for line in done.stderr.splitlines():
-        if line.startswith("Ignoring "):
-            guest.note(f"Docker Swarm: {line}")
     await_updates(before)
     remove_unused(added)
