@@ -4,7 +4,6 @@
 #include "postinstall/catalog/compose_mount.h"
 #include "postinstall/catalog/compose_stack_parts.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #define PROJECT "/srv/stack" /* where relative paths start; changing it would orphan their data */
@@ -22,6 +21,7 @@ struct mount {
     const char *type, *source, *target;
     bool read_only;
     json_t *kept; /* the service's translated mounts */
+    bool misread; /* Docker would refuse its short syntax */
 };
 
 static bool is_system_path(const char *path)
@@ -167,6 +167,10 @@ static bool read_short_mount(char *text, struct mount *mount)
     mount->target = second ?: first;
     mount->type = *mount->source && strchr("./~", *mount->source) ? "bind" : "volume";
     mount->read_only = rf_stack_among("ro", options);
+    /* Docker rejects the options of another type, and takes a single letter for a Windows drive. */
+    mount->misread = rf_same(mount->type, "bind") ? strstr(options, "nocopy") != NULL
+                                                  : strlen(mount->source) == 1 || strstr(options, "shared") ||
+                                                        strstr(options, "slave") || strstr(options, "private");
     return *first && !strchr(options, ':') && (!text || *text);
 }
 
@@ -205,7 +209,8 @@ static void translate_mount(struct rf_stack *stack, const char *service, json_t 
                           rf_stack_field(stack, entry, "source"),
                           rf_stack_field(stack, entry, "target"),
                           rf_stack_flag(stack, entry, "read_only"),
-                          kept};
+                          kept,
+                          false};
     const bool valid = json_is_object(entry) ? *mount.type : read_short_mount(text, &mount);
     const bool bind = rf_same(mount.type, "bind");
     rf_autofree char *target = rf_stack_clean_path(mount.target);
@@ -230,11 +235,10 @@ static void translate_mount(struct rf_stack *stack, const char *service, json_t 
         use_host_path(stack, &mount, mount.source, false);
     else if (rf_same(mount.type, "volume") && (*mount.source || rf_stack_known(target)))
         use_volume(stack, &mount);
-    /* Docker takes a single letter for a Windows drive. */
-    const bool drive = json_is_string(entry) && isalpha((unsigned char)*mount.source) && !mount.source[1];
-    if (drive)
+    const bool rewritten = mount.misread && rf_stack_known(mount.source) && rf_stack_known(mount.target);
+    if (rewritten)
         fix_variables(stack, entry);
-    json_array_append_new(kept, drive ? long_mount(&mount) : json_incref(entry));
+    json_array_append_new(kept, rewritten ? long_mount(&mount) : json_incref(entry));
 }
 
 /* Swarm ignores the key `tmpfs`, whose entries are TARGET[:OPTIONS]. */

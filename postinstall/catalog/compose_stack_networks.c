@@ -10,7 +10,7 @@ enum { PORT_MAX = 65535, PUBLISHED_MAX = 100000 };
 
 struct ports {
     struct rf_stack *stack;
-    json_t *publishers; /* the service of each "PORT/PROTOCOL" of the routing mesh */
+    json_t *publishers; /* {service, routed} of each "PORT/PROTOCOL" */
     unsigned count;
     bool served; /* the setting `port` is published, or may be */
 };
@@ -28,7 +28,9 @@ static void use_network(struct rf_stack *stack, const char *service, const char 
                         name);
     if (rf_stack_is_external(stack, network))
         return; /* the manager creates it */
-    if (rf_same(driver, "bridge"))
+    if (rf_stack_among(name, "bridge host ingress none"))
+        rf_stack_report(stack->errors, "Docker already has the network %s; add `external: true`", name);
+    else if (rf_same(driver, "bridge"))
         json_object_set_new(network, "driver", json_string("overlay"));
     else if (rf_stack_among(driver, "host null none macvlan ipvlan"))
         rf_stack_report(stack->errors, "a stack cannot create the %s network %s; remove its `driver`", driver, key);
@@ -88,7 +90,7 @@ static void publish(struct ports *ports, const char *name, long port, const char
     const json_t *service = json_object_get(json_object_get(stack->file, "services"), name);
     rf_autofree char *key = rf_format("%ld/%s", port, *protocol ? protocol : "tcp");
     rf_autofree char *wanted = rf_format("%lld/tcp", rf_json_integer(stack->settings, "port", 0));
-    const char *other = rf_json_string(ports->publishers, key);
+    const json_t *other = json_object_get(ports->publishers, key);
     ports->served |= strcasecmp(key, wanted) == 0;
     if (!routed && strcasecmp(key, wanted) == 0 && !runs_on_manager(stack, service))
         rf_stack_report(stack->warnings,
@@ -97,11 +99,10 @@ static void publish(struct ports *ports, const char *name, long port, const char
                         port, name);
     if (routed && strcasecmp(rf_stack_field(stack, service, "deploy.endpoint_mode"), "dnsrr") == 0)
         rf_stack_report(stack->errors, "service %s has `endpoint_mode: dnsrr`, so its ports need `mode: host`", name);
-    if (routed && port && other)
+    if (port && other && (routed || rf_json_true(other, "routed") || rf_json_is(other, "service", name)))
         rf_stack_report(stack->errors, "service %s publishes port %s, as does service %s; change one of the ports",
-                        name, key, other);
-    if (routed)
-        json_object_set_new(ports->publishers, key, json_string(name));
+                        name, key, rf_json_field(other, "service"));
+    json_object_set_new(ports->publishers, key, json_pack("{s:s,s:b}", "service", name, "routed", routed));
 }
 
 /* The short syntax is [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]. */

@@ -73,7 +73,7 @@ static const char *stated_place(struct rf_stack *stack, const char *name, const 
         const bool names_guest = rf_starts_with(text, "node.hostname==") || rf_same(text, "node.role==manager");
         const bool is_label = rf_starts_with(text, "node.labels.") || rf_starts_with(text, "engine.labels.");
         if (!rf_stack_matches(text, "^(node\\.(id|ip|hostname|role|platform\\.(os|arch))|(node|engine)\\.labels\\.[a-"
-                                    "z0-9_.-]+)[=!]=[^=!]+$"))
+                                    "z0-9_.-]+)[=!]=[]a-z0-9:_.*()?+[\\^$|/-]+$"))
             rf_stack_report(stack->errors,
                             "service %s has the invalid constraint %s; write for example node.hostname == %s", name,
                             text, json_string_value(json_array_get(stack->members, 0)));

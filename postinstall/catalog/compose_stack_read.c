@@ -111,10 +111,12 @@ static json_t *typed(struct reader *reader, json_t *template, const struct rf_st
                                                                     : NULL;
     if (!rf_stack_known(text) && !constant)
         return json_incref(template);
-    if (!value || (json_is_real(value) && key->kind != RF_STACK_NUMBER))
+    if (!value || (json_is_real(value) && key->kind != RF_STACK_RATIO))
         return wrong(reader, at, boolean ? "true or false" : "a number, such as 1");
     if (json_number_value(value) < 0 && !constant && !strstr(at, ".ulimits."))
         return wrong(reader, at, "0 or more");
+    if (key->kind == RF_STACK_RATIO && json_number_value(value) > 1)
+        return wrong(reader, at, "a ratio from 0 to 1");
     if (constant)
         rf_compose_fix(reader->stack->variables, json_string_value(template));
     return json_incref(!constant && strchr(json_string_value(template), '$') ? template : value);
@@ -132,8 +134,11 @@ static json_t *single(struct reader *reader, const yaml_node_t *node, const stru
         return wrong(reader, at, "a duration with a unit, such as 30s or 1h30m");
     if (key->kind == RF_STACK_SIZE && !rf_stack_matches(text, "^" DECIMAL " ?([kKmMgGtTpP]([iI]?[bB])?|[bB])?$"))
         return wrong(reader, at, "a size, such as 512M");
-    if (key->kind == RF_STACK_CPUS && *text && !rf_stack_matches(text, "^" DECIMAL "$"))
+    if (key->kind == RF_STACK_CPUS && *text &&
+        (!rf_stack_matches(text, "^" DECIMAL "$") || (atof(text) > 0 && atof(text) < 0.001)))
         return wrong(reader, at, "a number of cores, such as 0.5");
+    if (key->kind == RF_STACK_SUBNET && !rf_stack_matches(text, "^[0-9a-fA-F.:]+/[0-9]+$"))
+        return wrong(reader, at, "a subnet, such as 10.30.0.0/24");
     if (key->kind == RF_STACK_CHOICE && *text && rf_stack_known(text) && !rf_stack_among(text, key->detail)) {
         rf_autofree char *choices = rf_replace(key->detail, " ", ", "), *expected = rf_format("one of %s", choices);
         return wrong(reader, at, expected);

@@ -68,7 +68,7 @@ static const struct rf_stack_key limit[] = {
 };
 
 static const struct rf_stack_key bind[] = {
-    KEY("propagation", TEXT),
+    KEY_AS("propagation", CHOICE, "private rprivate shared rshared slave rslave"),
     KEY("create_host_path", UNNEEDED),
     KEY("selinux", UNNEEDED),
     {0},
@@ -101,7 +101,7 @@ static const struct rf_stack_key update[] = {
     KEY("parallelism", INTEGER),
     KEY("delay", DURATION),
     KEY("monitor", DURATION),
-    KEY("max_failure_ratio", NUMBER),
+    KEY("max_failure_ratio", RATIO),
     KEY_AS("failure_action", CHOICE, "continue pause rollback"),
     KEY_AS("order", CHOICE, "start-first stop-first"),
     {0},
@@ -252,7 +252,7 @@ static const struct rf_stack_key external[] = {
 };
 
 static const struct rf_stack_key subnet[] = {
-    KEY("subnet", TEXT),
+    KEY("subnet", SUBNET),
     KEY_AS("gateway", IGNORED, REMOVE),
     KEY_AS("ip_range", IGNORED, REMOVE),
     {0},

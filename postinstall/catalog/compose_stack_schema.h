@@ -5,12 +5,13 @@
 enum rf_stack_kind {
     RF_STACK_TEXT,
     RF_STACK_INTEGER,
-    RF_STACK_NUMBER,
+    RF_STACK_RATIO,
     RF_STACK_BOOLEAN,
     RF_STACK_CONSTANT, /* an integer, or with `detail` a boolean, for which Docker takes no variable */
     RF_STACK_DURATION,
     RF_STACK_SIZE,
     RF_STACK_CPUS,
+    RF_STACK_SUBNET,
     RF_STACK_CHOICE,   /* one of the words in `detail` */
     RF_STACK_VALUE,    /* a text, a number or nothing */
     RF_STACK_TEXTS,    /* a list without duplicates; a single text is its only entry */

@@ -7,8 +7,13 @@
 
 #define REGISTRY "(([a-zA-Z0-9][a-zA-Z0-9.-]*|\\[[0-9a-fA-F:]+])(:[0-9]+)?/)?"
 #define COMPONENT "[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*"
-#define IMAGE "^" REGISTRY COMPONENT "(/" COMPONENT ")*(:[a-zA-Z0-9_][a-zA-Z0-9_.-]*)?(@sha[0-9]+:[0-9a-f]+)?$"
+#define IMAGE                                                                                                          \
+    "^" REGISTRY COMPONENT "(/" COMPONENT ")*(:[a-zA-Z0-9_][a-zA-Z0-9_.-]*)?(@sha[0-9]+:[0-9a-f]{64}[0-9a-f]*)?$"
 
+#define TEMPLATE_FIELD "\\.(Service|Node|Task)(\\.(ID|Labels|Hostname|Platform|Slot)|[^.])|\\.(Service|Task)\\.Name"
+#define TEMPLATE_WORD                                                                                                  \
+    "if|else|end|define|template|and|or|not|eq|ne|lt|le|gt|ge|index|slice|len|join|print|html|js|urlquery"
+#define TEMPLATE_ACTION "^([\"`$(/0-9]|\\.[ }]|" TEMPLATE_FIELD "|" TEMPLATE_WORD ")"
 #define LOG_DRIVERS "awslogs fluentd gcplogs gelf journald json-file local none splunk syslog"
 
 enum { NAME_MAX_LENGTH = 59, MEMORY_MIN = 4 << 20 }; /* Swarm allows 63 characters, including "app_" */
@@ -59,15 +64,22 @@ static json_t *from_dotenv(struct rf_stack *stack, const char *variable, bool wi
     return json_string(template);
 }
 
-/* Swarm reads `{{` in a value as a Go template. */
-static void check_template(struct rf_stack *stack, const char *name, const json_t *value)
+/* Swarm reads `{{` in a value as a Go template. This checks how each action begins. */
+static void check_template(struct rf_stack *stack, const char *name, const char *key, const json_t *value)
 {
-    const char *open = strstr(rf_stack_text(stack, value), "{{");
-    if (open && (!strstr(open, "}}") || !rf_stack_matches(open, "\\.(Service|Node|Task)|^\\{\\{[- ]*[\"`]")) &&
-        strlen(open) < 1024)
-        rf_stack_report(stack->errors,
-                        "Swarm reads {{ in services.%s.environment as an invalid template; write {{\"{{\"}} instead",
-                        name);
+    const char *text = rf_stack_text(stack, value);
+    if (strstr(text, "with ") || strstr(text, "range ")) /* these change the meaning of a field */
+        return;
+    for (const char *open, *close; (open = strstr(text, "{{")); text = close + 2) {
+        close = strstr(open, "}}");
+        rf_autofree char *action = rf_format("%.40s", open + 2 + strspn(open + 2, "- \t\n"));
+        if (!close || !rf_stack_matches(action, TEMPLATE_ACTION)) {
+            rf_stack_report(stack->errors,
+                            "Swarm reads {{ in services.%s.%s as an invalid template; write {{\"{{\"}} instead", name,
+                            key);
+            return;
+        }
+    }
 }
 
 static void translate_environment(struct rf_stack *stack, const char *name, json_t *environment)
@@ -77,13 +89,13 @@ static void translate_environment(struct rf_stack *stack, const char *name, json
     size_t i;
     json_array_foreach(environment, i, value)
     {
-        check_template(stack, name, value);
+        check_template(stack, name, "environment", value);
         if ((filled = from_dotenv(stack, rf_stack_text(stack, value), true)))
             json_array_set_new(environment, i, filled);
     }
     json_object_foreach(environment, variable, value)
     {
-        check_template(stack, name, value);
+        check_template(stack, name, "environment", value);
         if (json_is_null(value) && (filled = from_dotenv(stack, variable, false)))
             json_object_set_new(environment, variable, filled);
     }
@@ -159,6 +171,7 @@ static void check_service(struct rf_stack *stack, const char *name, json_t *serv
         rf_stack_report(stack->warnings,
                         "service %s needs the logging plugin %s; install it in each guest, or remove `logging`", name,
                         logging);
+    check_template(stack, name, "hostname", json_object_get(service, "hostname"));
     check_values(stack, name, service);
 }
 

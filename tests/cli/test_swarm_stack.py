@@ -67,6 +67,13 @@ def command_of(variables, seed, **secrets):
     ("""command: 'echo "a'""", "", "unclosed quote"),
     ("command: '${A B}'", "", "invalid variable"),
     ("environment: ['A={{name}}']", "", "invalid template"),
+    ("hostname: '{{.Node.ID}}-{{.Node.Name}}'", "", "invalid template"),
+    ("cpus: 0.0001", "", "a number of cores"),
+    ("deploy: {update_config: {max_failure_ratio: 50}}", "", "from 0 to 1"),
+    ("", "  b: {image: b, ports: [{published: 80, target: 1, mode: host}]}", "as does service web"),
+    ("networks: [a]", "networks: {a: {name: host}}", "add `external: true`"),
+    ("networks: [a]", "networks: {a: {ipam: {config: [{subnet: 10.1.0.0}]}}}", "a subnet"),
+    (PLACED % "'node.labels.a == b,c'", "", "invalid constraint"),
     ("ports: ['81:80']", "", "no service publishes TCP port 80"),
     ("ports: ['127.0.0.1:80:80']", "", "on all addresses"),
     ("", "  b: {image: b, ports: ['79-81:79-81']}", "port 80/tcp, as does service web"),
@@ -144,6 +151,13 @@ def test_relative_mounts_become_configs_and_directories(described):
     assert [mount.get("source") for mount in web["volumes"]] == [None, "/srv/stack/data"]
     assert stack["data"] == {"web": [1]} and "directories" not in stack
     assert described(service, "", files, name="app2")["directories"] == ["/srv/stack/data"]
+
+
+def test_a_mount_loses_the_options_of_another_type(described):
+    mounts = described("volumes: ['/a:/a:nocopy', 'data:/b:ro,rshared']", "volumes: {data: }")["file"]
+    assert mounts["services"]["web"]["volumes"] == [
+        {"type": "bind", "source": "/a", "target": "/a", "read_only": False},
+        {"type": "volume", "source": "data", "target": "/b", "read_only": True}]
 
 
 def test_composes_keys_and_types_are_translated(described):

@@ -28,8 +28,9 @@ START_SECONDS = 10  # until Swarm has begun an update, if there is one
 
 
 def write_stack(file: Json) -> None:
-    """Docker reads it as YAML, which has no surrogate pairs."""
-    guest.put(COMPOSE, json.dumps(file, ensure_ascii=False).encode("ascii", "backslashreplace"), 0o600)
+    """Docker reads it as YAML, which allows neither surrogate pairs nor DEL."""
+    text = json.dumps(file, ensure_ascii=False).replace("\x7f", "\\x7f")
+    guest.put(COMPOSE, text.encode("ascii", "backslashreplace"), 0o600)
 
 
 def write_project(settings: Json, stack: Json) -> None:
