@@ -121,13 +121,14 @@ static char **read_build(const struct rf_reader *image)
 void rf_image_recipe_read(struct rf_image_recipe *recipe, const struct rf_reader *root)
 {
     struct rf_reader image = rf_reader_map(root, "image");
-    RF_READER_KNOWN(&image, "file", "packages", "enable", "mask", "remove", "build", "overlay");
+    RF_READER_KNOWN(&image, "file", "packages", "enable", "mask", "remove", "build", "overlay", "optional");
     recipe->file = read_file_name(&image);
     recipe->packages = list_of(&image, "packages", word_valid);
     recipe->enable = list_of(&image, "enable", word_valid);
     recipe->mask = list_of(&image, "mask", word_valid);
     recipe->remove = list_of(&image, "remove", pattern_valid);
     recipe->build = read_build(&image);
+    recipe->optional = rf_reader_boolean(&image, "optional", false);
     if (!rf_reader_boolean(&image, "overlay", true))
         rf_reader_problem(&image, "overlay", "every recipe's image is an overlay; remove this key");
 
@@ -171,8 +172,9 @@ static void add_recipe(const char *directory, const char *name, struct rf_image_
     if (!root || !rf_node_child(root, "image"))
         return;
     struct rf_image_recipe *recipe = rf_array_add(recipes, count, sizeof(*recipe));
-    *recipe = (struct rf_image_recipe){.name = rf_strdup(name), .directory = RF_STEAL(folder), .wanted = true};
+    *recipe = (struct rf_image_recipe){.name = rf_strdup(name), .directory = RF_STEAL(folder)};
     rf_image_recipe_read(recipe, &(struct rf_reader){.file = file, .problems = problems, .node = root});
+    recipe->wanted = !recipe->optional;
 }
 
 int rf_image_recipes(const char *directory, struct rf_image_recipe **ret_recipes, size_t *ret_count,
@@ -224,9 +226,10 @@ int rf_image_recipes_choose(struct rf_image_recipe *recipes, size_t count, const
     rf_autofree char *copy = rf_strdup(names);
     for (char *rest = copy, *name; (name = strsep(&rest, ","));) {
         struct rf_image_recipe *recipe = recipe_named(recipes, count, name);
-        if (!recipe)
+        if (!recipe && strcmp(name, "default") != 0)
             return unknown_recipe(recipes, count, name, err);
-        recipe->wanted = true;
+        for (size_t i = 0; i < count; i++)
+            recipes[i].wanted |= recipe ? recipe == &recipes[i] : !recipes[i].optional;
     }
     return 0;
 }

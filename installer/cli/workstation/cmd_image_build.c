@@ -57,7 +57,8 @@ const struct rf_subcommand rf_cmd_image_build = {
         RF_TEXT(image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),
         RF_TEXT(image.data, "data", "DIR", "read the image's data files from DIR"),
         RF_TEXT(image.recipe, "recipe", "NAMES",
-                "include only the images of these recipes, as NAME,NAME (default: all)"),
+                "include only the images of these recipes, as NAME,NAME; the name "
+                "'default' stands for all but optional ones, such as kubernetes (default: default)"),
         RF_TEXT(image.guests_only, "guests-only", "DIR",
                 "write the guest images (base and overlays) to DIR instead of building an ISO"),
         RF_TEXT(image.artefacts, "artefacts", "DIR",

@@ -110,6 +110,19 @@ static void some_are_chosen(void **state)
     assert_error(error, "there is no recipe 'zzzzzz' with an image; available: crm, directory, files");
 }
 
+static void an_optional_recipe_must_be_named(void **state)
+{
+    FIXTURE(self);
+    add(&self, "crm", "image:\n  file: crm.qcow2\n");
+    add(&self, "large", "image:\n  file: large.qcow2\n  optional: true\n");
+    read_all(&self);
+    assert_true(self.recipes[0].wanted && !self.recipes[1].wanted);
+    assert_int_equal(rf_image_recipes_choose(self.recipes, self.count, "large,default", NULL), 0);
+    assert_true(self.recipes[0].wanted && self.recipes[1].wanted);
+    assert_int_equal(rf_image_recipes_choose(self.recipes, self.count, "default", NULL), 0);
+    assert_true(self.recipes[0].wanted && !self.recipes[1].wanted);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -117,6 +130,7 @@ int main(void)
         cmocka_unit_test(a_recipe_without_an_image_is_left_out),
         cmocka_unit_test(mistakes_are_said),
         cmocka_unit_test(some_are_chosen),
+        cmocka_unit_test(an_optional_recipe_must_be_named),
     };
     return cmocka_run_group_tests_name("image/recipe", tests, NULL, NULL);
 }
