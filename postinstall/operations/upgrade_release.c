@@ -15,9 +15,10 @@ static json_t *pin_named(const rf_node_model *model, const char *name)
     for (size_t i = 0; i < json_array_size(artefacts); i++) {
         const json_t *artefact = json_array_get(artefacts, i);
         if (rf_json_is(artefact, "name", name))
-            return json_pack("{s:s,s:s,s:s,s:O*}", "url", rf_json_string(artefact, "url"), "sha256",
+            return json_pack("{s:s,s:s,s:s,s:O*,s:O*}", "url", rf_json_string(artefact, "url"), "sha256",
                              rf_json_string(artefact, "sha256"), "version", rf_json_string(artefact, "version"),
-                             "mirrors", json_object_get(artefact, "mirrors"));
+                             "mirrors", json_object_get(artefact, "mirrors"), "strip",
+                             json_object_get(artefact, "strip"));
     }
     return NULL;
 }
@@ -25,6 +26,29 @@ static json_t *pin_named(const rf_node_model *model, const char *name)
 json_t *rf_upgrade_pinned(const struct rf_node_guest *guest)
 {
     return pin_named(guest->node, guest->recipe->name);
+}
+
+/* The artefact RECIPE-APP. */
+static json_t *app_pin(const struct rf_node_guest *guest, const char *app)
+{
+    rf_autofree char *artefact = rf_format("%s-%s", guest->recipe->name, app);
+    return pin_named(guest->node, artefact);
+}
+
+/* For a recipe that follows no publisher. The guest skips those that are not newer than its own. */
+static void add_pinned_apps(const struct rf_node_guest *guest, json_t *installed_apps, json_t *release)
+{
+    rf_autojson json_t *apps = json_array();
+    const char *name;
+    json_t *version;
+    json_object_foreach(installed_apps, name, version)
+    {
+        rf_autojson json_t *pin = app_pin(guest, name);
+        if (pin && json_object_set_new(pin, "name", json_string(name)) == 0)
+            json_array_append(apps, pin);
+    }
+    if (json_array_size(apps))
+        json_object_set(release, "apps", apps);
 }
 
 struct search {
@@ -90,8 +114,7 @@ static int add_app(const struct search *search, const char *platform, const char
     if (found < 0) {
         if (tolerate(search, error, "its apps", "leave the apps out with --no-apps", err) < 0)
             return -1;
-        rf_autofree char *artefact = rf_format("%s-%s", search->guest->recipe->name, name);
-        release = search->pin ? pin_named(search->guest->node, artefact) : NULL;
+        release = search->pin ? app_pin(search->guest, name) : NULL;
     }
     if (release && json_object_set_new(release, "name", json_string(name)) == 0)
         json_array_append(apps, release);
@@ -144,6 +167,7 @@ json_t *rf_upgrade_latest(const struct rf_node_guest *guest, const json_t *insta
         rf_version_major(pinned) == major || (rf_version_major(pinned) == major + 1 && !scope.same_major);
     if (!rf_feed_exists(guest->recipe->directory)) {
         json_t *chosen = pin && (usable || !scope.same_major) ? RF_STEAL(pin) : json_pack("{s:s}", "version", version);
+        add_pinned_apps(guest, scope.no_apps ? NULL : json_object_get(installed, "apps"), chosen);
         return warn_if_vulnerable(guest, version, chosen, ret_caveat);
     }
     rf_autofeed rf_feed *feed = rf_feed_open(guest->recipe->directory, err);

@@ -20,7 +20,8 @@ static json_t *latest(const char *publisher, const char *installed, struct rf_up
         &fixture, RF_ARTEFACTS_FILE,
         "{\"artefacts\": [{\"name\": \"plain\", \"version\": \"34.0.4\", \"url\": \"http://a\", \"sha256\": \"1\","
         "\"mirrors\": [\"http://c\"]},"
-        "{\"name\": \"plain-tasks\", \"version\": \"0.18.1\", \"url\": \"http://b\", \"sha256\": \"2\"}]}",
+        "{\"name\": \"plain-tasks\", \"version\": \"0.18.1\", \"url\": \"http://b\", \"sha256\": \"2\","
+        "\"strip\": 0}]}",
         0644);
     rf_autofree char *key = NULL;
     rf_autojson json_t *settings = json_pack("{s:s?,s:s?,s:s?,s:s}", "update_server", publisher, "app_store", publisher,
@@ -106,6 +107,18 @@ static void a_vulnerable_result_is_named(void **state)
     assert_null(none);
 }
 
+static void without_a_publisher_the_pinned_apps_are_offered(void **state)
+{
+    (void)state;
+    rf_autofree char *caveat = NULL;
+    rf_autojson json_t *all = latest(NULL, "35.0.1", (struct rf_upgrade_scope){0}, &caveat);
+    rf_autojson json_t *alone = latest(NULL, "35.0.1", (struct rf_upgrade_scope){.no_apps = true}, &caveat);
+    const json_t *apps = json_object_get(all, "apps");
+    assert_int_equal(json_array_size(apps), 1);
+    assert_int_equal(rf_json_integer(rf_json_find(apps, "name", "tasks"), "strip", 1), 0);
+    assert_null(json_object_get(alone, "apps"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -113,6 +126,7 @@ int main(void)
         cmocka_unit_test(a_pin_that_is_newer_than_the_offer_is_used),
         cmocka_unit_test(installed_apps_that_the_store_does_not_confirm_are_named),
         cmocka_unit_test(a_vulnerable_result_is_named),
+        cmocka_unit_test(without_a_publisher_the_pinned_apps_are_offered),
     };
     return cmocka_run_group_tests_name("postinstall/upgrade_release", tests, NULL, NULL);
 }

@@ -7,9 +7,9 @@ cannot be installed. An application with apps adds apps(), the installed version
 its install() then gets the unpacked apps by name as a fourth argument, and None as `tree` if only apps change.
 Failures are RuntimeErrors.
 
-A release is {"url", "sha256" or "sha512"}, with a "version" and perhaps "mirrors" if the node chose it. "sha512" is the
-checksum that the publisher signed. "apps" lists such releases with their "name". Without that key, install() gets None
-for the apps and may look for compatible ones itself.
+A release is {"url", "sha256" or "sha512"}, with a "version" and perhaps "mirrors" and "strip" if the node chose it.
+"sha512" is the checksum that the publisher signed. "apps" lists such releases with their "name". Without that key,
+install() gets None for the apps and may look for compatible ones itself.
 """
 import errno
 import glob
@@ -149,7 +149,7 @@ def download(wanted: dict, path: str) -> None:
     raise RuntimeError("; ".join(failures))
 
 
-def extract(path: str, tree: str) -> None:
+def extract(path: str, tree: str, strip: int = 1) -> None:
     with open(path, "rb") as file:
         start = file.read(8)
     kind = next((kind for magic, kind in FORMATS.items() if start.startswith(magic)), None)
@@ -157,7 +157,7 @@ def extract(path: str, tree: str) -> None:
         raise RuntimeError("the release is neither a compressed tar archive nor a ZIP file")
     os.mkdir(tree)
     try:
-        unpack.archive(kind, path, 1, tree)
+        unpack.archive(kind, path, strip, tree)
     except (EOFError, zipfile.BadZipFile) as why:
         raise RuntimeError(f"the release archive is damaged: {why}") from None
     unpack.ordinary_modes(tree)
@@ -194,7 +194,7 @@ def stage(application: types.ModuleType, wanted: dict) -> str:
         finally:
             if os.path.exists(partial) and not os.path.getsize(partial):
                 os.unlink(partial)
-        extract(work + "/archive", work + "/tree")
+        extract(work + "/archive", work + "/tree", wanted.get("strip", 1))
         os.unlink(work + "/archive")
         os.sync()
         open(work + "/complete", "w").close()
