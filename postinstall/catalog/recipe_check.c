@@ -129,7 +129,13 @@ static void say_missing(const struct check *check, const struct rf_recipe_settin
     const char *example = first ? first : setting->type->example;
     rf_autofree char *path = rf_format("settings.%s", setting->name);
     rf_autofree char *hint = example ? rf_format("; for example '%s: %s'", setting->name, example) : NULL;
-    problem(check, path, "this setting is required (%s)%s", setting->title, hint ?: "");
+    rf_autofree char *with = setting->required_with ? rf_format(" with `%s`", setting->required_with) : NULL;
+    problem(check, path, "this setting is required%s (%s)%s", with ?: "", setting->title, hint ?: "");
+}
+
+static bool is_required(const struct rf_recipe_setting *setting, const json_t *all)
+{
+    return setting->required || (setting->required_with && json_object_get(all, setting->required_with));
 }
 
 static void check_settings(const struct check *check, const rf_recipe *recipe, const json_t *all)
@@ -147,7 +153,7 @@ static void check_settings(const struct check *check, const rf_recipe *recipe, c
                                              .local = !check->guest->directory};
         if (read && json_object_get(check->guest->settings, setting->name))
             rf_setting_check(&one, read);
-        else if (setting->required && !check->guest->joins)
+        else if (!read && is_required(setting, all) && !check->guest->joins)
             say_missing(check, setting);
     }
 }

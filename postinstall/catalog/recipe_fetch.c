@@ -128,7 +128,7 @@ static bool wanted(const struct rf_recipe_probe *probe, const json_t *settings)
 {
     const json_t *value = probe->when ? json_object_get(settings, probe->when) : NULL;
     const char *word = json_is_boolean(value) ? (json_is_true(value) ? "true" : "false") : json_string_value(value);
-    return !probe->when || (word && strcmp(word, probe->is) == 0);
+    return !probe->when || (probe->is ? word && strcmp(word, probe->is) == 0 : value != NULL);
 }
 
 /* A rule about passwords holds for those that the node makes, too: the directory would refuse them. */

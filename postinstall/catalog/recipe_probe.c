@@ -71,9 +71,15 @@ static void check_name(const rf_recipe *recipe, const struct rf_recipe_probe *pr
             rf_reader_problem(at, "name", "duplicate probe name '%s'", probe->name);
 }
 
-/* `when: {SETTING: VALUE}` */
+/* `when: {SETTING: VALUE}`, or `when: SETTING` for any value */
 static void read_when(const rf_recipe *recipe, struct rf_recipe_probe *probe, const struct rf_reader *at)
 {
+    const rf_node *given = rf_node_child(at->node, "when");
+    if (given && given->kind == RF_NODE_TEXT && !rf_node_empty(given)) {
+        probe->when = rf_strdup(given->text);
+        check_setting(recipe, probe->when, "when", at);
+        return;
+    }
     struct rf_reader when = rf_reader_map(at, "when"), entry;
     if (!when.node)
         return;

@@ -100,10 +100,11 @@ static void read_default(struct rf_recipe_setting *setting, const struct rf_read
 static void read_setting(rf_recipe *recipe, const char *name, const struct rf_reader *at)
 {
     RF_READER_KNOWN(at, "type", "title", "required", "default", "first_label_of", "choices", "places", "min", "max",
-                    "groups", "more_groups", "reserved", "without_directory");
+                    "groups", "more_groups", "reserved", "without_directory", "required_with");
     struct rf_recipe_setting *setting = rf_array_add(&recipe->settings, &recipe->settings_count, sizeof(*setting));
     const char *type = rf_reader_string(at, "type", true);
     setting->name = rf_strdup(name);
+    setting->required_with = rf_strdup(rf_reader_string(at, "required_with", false));
     setting->title = rf_strdup(rf_reader_string(at, "title", true));
     setting->type = type ? rf_setting_type(type) : NULL;
     setting->required = rf_reader_boolean(at, "required", false);
@@ -128,6 +129,8 @@ static void check_references(rf_recipe *recipe, const struct rf_reader *settings
             setting->groups ? rf_recipe_setting_named(recipe, setting->groups) : NULL;
         if (setting->first_label_of && !rf_recipe_setting_named(recipe, setting->first_label_of))
             rf_reader_problem(&at, "first_label_of", "there is no setting '%s'", setting->first_label_of);
+        if (setting->required_with && !rf_recipe_setting_named(recipe, setting->required_with))
+            rf_reader_problem(&at, "required_with", "there is no setting '%s'", setting->required_with);
         if (setting->groups && (!groups || groups->type != &rf_setting_names))
             rf_reader_problem(&at, "groups", "there is no setting '%s' of type names", setting->groups);
         setting->groups_setting = groups;
@@ -190,6 +193,7 @@ void rf_recipe_free_settings(rf_recipe *recipe)
         free(setting->name);
         free(setting->title);
         free(setting->first_label_of);
+        free(setting->required_with);
         free(setting->groups);
         json_decref(setting->fallback);
         json_decref(setting->choices);

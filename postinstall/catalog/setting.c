@@ -430,7 +430,8 @@ static const struct rf_setting_type *const types[] = {&boolean,
                                                       &rf_setting_url_path,
                                                       &rf_setting_values,
                                                       &rf_setting_files,
-                                                      &command};
+                                                      &command,
+                                                      &rf_setting_manifests};
 
 const struct rf_setting_type *rf_setting_type(const char *name)
 {

@@ -19,6 +19,7 @@ struct rf_recipe_setting {
     bool required, without_directory; /* the second: it counts only where the guest is in no directory */
     json_t *fallback;                 /* or NULL */
     char *first_label_of;             /* the default is this other setting's first DNS label; or NULL */
+    char *required_with;              /* it is required if this other setting is set; or NULL */
     json_t *choices;                  /* of `choice`: array of strings; else NULL */
     json_t *places;                   /* of `dial`: what it may hold, the number's first; array of strings; else NULL */
     json_int_t min, max;              /* of `integer`, both included */
@@ -112,3 +113,4 @@ extern const struct rf_setting_type rf_setting_shares;                  /* setti
 extern const struct rf_setting_type rf_setting_compose, rf_setting_stack, rf_setting_variables,
     rf_setting_url_path;                                                 /* setting_compose.c */
 extern const struct rf_setting_type rf_setting_values, rf_setting_files; /* setting_files.c */
+extern const struct rf_setting_type rf_setting_manifests;                /* setting_manifests.c */
