@@ -95,3 +95,26 @@ artefacts:
     size: 200 MB
     format: tar.gz
     strip: 1
+
+  kubernetes:
+    title: Kubernetes server binaries
+    version: 1.34.3
+    licence: Apache-2.0
+    url: https://dl.k8s.io/v1.34.3/kubernetes-server-linux-amd64.tar.gz
+    # Pin a supported release as docs/how-to/kubernetes.md describes. For this one, its CHANGELOG-1.34.md has only the SHA-512:
+    # 6dacc62cf3def4873c680bd308fa88eb0ee857e4ca4e19723921172f7e6d4f7f774ea7742d59fa051807856896affb4fe86e55fc2612e2c3f729e5e10cde3200
+    sha256: unknown
+    size: 800 MB
+    format: tar.gz
+    strip: 1
+
+  kubernetes-coredns:
+    title: CoreDNS
+    version: 1.12.1
+    licence: Apache-2.0
+    url: https://github.com/coredns/coredns/releases/download/v1.12.1/coredns_1.12.1_linux_amd64.tgz
+    # the same in two Dockerfiles and in a PKGBUILD
+    sha256: 886206d686363cd7d71c62ac47287692b954da3dfc9bcbffedd80d4b69358001
+    pinned: 2027-01-04
+    size: 100 MB
+    format: tar.gz

@@ -584,7 +584,7 @@ def test_no_probe_gives_up_before_its_node(path):
     recipe = yaml.safe_load((path.parents[4] / "recipe.yaml").read_text())
     asked = [probe.get("seconds", 30) for probe in recipe["health"]["probes"] if path.name in probe.get("argv", [""])[0]]
     assert asked and 4 * max(asked) <= script.guest.PATIENCE
-    source = path.with_name("swarm.py") if path.name == "swarm-health" else path  # that module makes its requests
+    source = path.with_name({"swarm-health": "swarm.py", "kubernetes-health": "kube.py"}.get(path.name, path.name))
     limits = re.findall(r"timeout[=(]([^,)]+)|create_connection\(\(.*?\), ([^,)]+)", source.read_text())
     assert limits and {one or other for one, other in limits} == {"guest.PATIENCE"}
 

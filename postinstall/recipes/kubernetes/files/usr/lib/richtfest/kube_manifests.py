@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Applies a set of manifests, and deletes the objects that have left that set."""
+
+import json
+import re
+from collections.abc import Iterable
+from typing import NamedTuple
+
+import guest
+import kube
+import yaml  # type: ignore
+
+# The API server can validate other objects only once these exist.
+PREREQUISITES = ("Namespace", "CustomResourceDefinition", "ServiceAccount", "PriorityClass", "RuntimeClass")
+# Deleting one of these would delete data.
+NEVER_DELETED = ("Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume")
+TEMPORARY = re.compile(r"connection refused|was refused|connection reset|Unable to connect|unexpected EOF|[Tt]imeout"
+                       r"|timed out|deadline exceeded|failed calling webhook|ServiceUnavailable|TooManyRequests"
+                       r"|currently unable to handle|serviceaccount \"default\" not found|being terminated")
+SERVER_SIDE = ("apply", "--server-side", "--force-conflicts", f"--field-manager={kube.MANAGER}", "--filename=-")
+
+
+class Identity(NamedTuple):
+    kind: str
+    group: str
+    namespace: str  # kubectl ignores it for a kind without namespaces
+    name: str
+
+    def words(self) -> tuple[str, ...]:
+        return f"--namespace={self.namespace}", "--", f"{self.kind}.{self.group}".rstrip("."), self.name
+
+
+Manifests = dict[Identity, str]
+
+
+def parse(text: str) -> Manifests:
+    """Splits as kubectl does. Each document keeps its text, so that only kubectl interprets its values."""
+    manifests = {}
+    for document in re.split(r"^---[ \t]*(?:#.*)?\r?$", text, flags=re.M):
+        try:
+            if not (item := yaml.load(document, yaml.CBaseLoader)):
+                continue
+            group, metadata = item["apiVersion"].rpartition("/")[0], item["metadata"]
+            namespace = metadata.get("namespace") or "default"
+            manifests[Identity(item["kind"], group, namespace, metadata["name"])] = document
+        except (yaml.YAMLError, KeyError, TypeError, AttributeError):  # the message could quote a secret
+            raise kube.Refused(f"manifest {len(manifests) + 1} is not a Kubernetes object with a name") from None
+    return manifests
+
+
+def of_objects(objects: list[kube.Json]) -> Manifests:
+    return parse("\n---\n".join(map(json.dumps, objects)))
+
+
+def server_side(manifests: Manifests, *options: str) -> set[str]:
+    """Returns the objects' UIDs."""
+    if not manifests:
+        return set()
+    try:
+        result = json.loads(kube.kubectl(*SERVER_SIDE, "--output=json", *options,
+                                         given="\n---\n".join(manifests.values())))
+    except kube.Failure as error:
+        if TEMPORARY.search(re.sub(r"\w*[Tt]imeout\w+", "", str(error))):  # not a field such as timeoutSeconds
+            raise
+        raise kube.Refused(f"Kubernetes refuses the manifests: {error}") from None
+    return {item["metadata"].get("uid") for item in (result["items"] if result["kind"] == "List" else [result])}
+
+
+def delete(identity: Identity, current: set[str]) -> None:
+    """`current` has the UIDs that must stay, because two identities can name one object without a namespace."""
+    try:
+        text = kube.kubectl("get", "--ignore-not-found", "--output=json", *identity.words())
+    except kube.Failure as error:
+        if "doesn't have a resource type" in str(error):
+            return
+        raise
+    if not text or (item := json.loads(text))["metadata"]["uid"] in current:
+        return
+    if identity.kind in NEVER_DELETED:
+        guest.note(f"{identity.kind} {kube.name_of(item)} is kept with its data; delete it with kubectl")
+        return
+    kube.kubectl("delete", "--ignore-not-found", "--wait=false", *identity.words())
+    guest.note(f"deleted {identity.kind} {kube.name_of(item)}")
+
+
+def strategy_of(deployment: str) -> str:
+    try:
+        given = yaml.load(deployment, yaml.CBaseLoader)["spec"]["strategy"]["type"]
+    except (KeyError, TypeError):
+        given = None
+    return "Recreate" if given == "Recreate" else "RollingUpdate"
+
+
+def switch_strategies(manifests: Manifests) -> None:
+    """Server-side apply cannot switch a Deployment to Recreate, because it keeps the defaults of RollingUpdate."""
+    for item in kube.Api().items("/apis/apps/v1/deployments"):
+        identity = Identity("Deployment", "apps", item["metadata"]["namespace"], item["metadata"]["name"])
+        if identity in manifests and (wanted := strategy_of(manifests[identity])) != item["spec"]["strategy"]["type"]:
+            patch = json.dumps({"spec": {"strategy": {"type": wanted, "rollingUpdate": None}}})
+            kube.kubectl("patch", "--type=merge", f"--patch={patch}", *identity.words())
+
+
+def apply(name: str, manifests: Manifests, spared: Manifests) -> None:
+    """`name` identifies the set, and `spared` belongs to another one. Objects are recorded before they are created, so
+    that an interrupted run forgets none. If the API server refuses one, no workload has changed."""
+    def record(identities: Iterable[Identity]) -> None:
+        guest.put(path, json.dumps(sorted(identities)), 0o600)
+
+    path = f"{kube.STATE}/{name}.json"
+    recorded = {Identity(*row) for row in json.loads(guest.get(path) or "[]")}
+    first = {identity: manifests[identity] for identity in sorted(manifests) if identity.kind in PREREQUISITES}
+    rest = {identity: text for identity, text in manifests.items() if identity not in first}
+    record({*recorded, *first})
+    current = server_side(first)  # by kind, and so Namespaces before ServiceAccounts
+    if definitions := [f"crd/{identity.name}" for identity in first if identity.kind == "CustomResourceDefinition"]:
+        kube.kubectl("wait", "--for=condition=Established", "--timeout=5m", *definitions)
+    switch_strategies(rest)
+    server_side(rest, "--dry-run=server")
+    record({*recorded, *manifests})
+    current |= server_side(rest)
+    for identity in sorted(recorded - set(manifests) - set(spared)):
+        delete(identity, current)
+    record(manifests)
