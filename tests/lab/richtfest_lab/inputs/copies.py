@@ -92,7 +92,7 @@ class Copies:
 
     def pin(self, name: str, entry: dict) -> dict:
         """Without a copy the artefact is unpinned, so that nothing is downloaded."""
-        pinned = {key: entry[key] for key in ("title", "version", "licence", "strip")}
+        pinned = {key: entry[key] for key in ("title", "version", "licence", "strip") if key in entry}
         pinned |= {"url": f"https://copies.invalid/{name}", "format": "tar.gz", "sha256": "unknown"}
         if tree := self.tree(name):
             checksum = hashlib.sha256(self.archive(name).read_bytes()).hexdigest()
