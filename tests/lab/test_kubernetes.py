@@ -34,6 +34,7 @@ def cluster(program):
     for made in running_cluster("kubernetes", program, CondaCopies()):
         made.apply({})
         with registry(made.node):
+            made.node.virsh("domtime", GUEST, "--now")  # or the registry's certificate would be from its future
             made.apply(application("v1", REMOVED))
         yield made
 
@@ -142,12 +143,11 @@ def test_a_restore_brings_back_the_volume_and_the_objects(cluster, kubectl):
     assert cluster.page("/data/note") == TEXT
 
 
-def test_a_refused_manifest_changes_nothing(cluster):
+def test_a_refused_manifest_changes_nothing(cluster, kubectl):
     output = cluster.apply(application("v3", REFUSED), code=3)
     assert "Kubernetes refuses the manifests" in output and "datta" in output
-    assert "v3" not in cluster.run("kubectl", "--kubeconfig=/etc/kubernetes/admin.conf", "get", "deployment/web",
-                                   "--output=jsonpath={.spec.template.spec.containers[0].command}")
-    cluster.apply(application("v2"))
+    assert '"v2 $HOSTNAME' in kubectl("get", "deployment/web", "--output=yaml")
+    assert cluster.page().startswith("v2 ")
 
 
 def test_a_revoked_kubeconfig_is_refused(cluster, kubectl):

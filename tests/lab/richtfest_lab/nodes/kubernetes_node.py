@@ -11,7 +11,7 @@ from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.clients import web
 from richtfest_lab.errors import LabError
 from richtfest_lab.inputs.conda_copies import CondaCopies
-from richtfest_lab.native.bench import NAME_SERVER, add_images
+from richtfest_lab.native.bench import NAME_SERVER, QEMU, add_images
 from richtfest_lab.network.registry import IMAGE
 from richtfest_lab.network.relay import relay
 from richtfest_lab.network.wireguard import use_wireguard_go
@@ -23,6 +23,15 @@ SECONDS = 1800
 NODE = f"""network: {{guests: {{subnet: 10.20.0.0/24}}}}
 access: {{tls: own, vpn: {{endpoint: {ADDRESS}, peers: [{{name: laptop}}]}}}}
 backup: {{repository: /srv/backup}}
+"""
+# Emulated in real time, the control plane's timers alone fill a processor, and its health checks kill it. With -icount,
+# the guest's clock advances by a nanosecond for each instruction, and in real time only while the guest is idle.
+# The CPU features are those that cost the emulator most.
+COUNTING_QEMU = f"""#!/bin/sh
+case "$*" in
+*guest=*) exec {QEMU}.real "$@" -icount shift=0,sleep=on -cpu max,la57=off,pku=off,smap=off ;;
+esac
+exec {QEMU}.real "$@"
 """
 # The web server runs without root, and serves the volume as /data.
 MANIFESTS = """\
@@ -54,7 +63,7 @@ spec:
               trap exit TERM
               busybox httpd -f -p 8000 & wait
           readinessProbe: {httpGet: {port: 8000}, timeoutSeconds: 30}
-          lifecycle: {preStop: {sleep: {seconds: 20}}}
+          lifecycle: {preStop: {sleep: {seconds: 10}}}
           volumeMounts: [{name: site, mountPath: /site}, {name: data, mountPath: /site/data}]
       volumes: [{name: site, emptyDir: {}}, {name: data, persistentVolumeClaim: {claimName: data}}]
 ---
@@ -82,7 +91,7 @@ class Cluster:
         return output
 
     def apply(self, settings: dict[str, Any] | None, code: int = 0) -> str:
-        """Without settings, the node has no guest. It gets one core, because QEMU's emulator can crash with two."""
+        """Without settings, the node has no guest. It gets one core, because -icount emulates all in one thread."""
         guest = {"name": GUEST, "recipe": "kubernetes", "cores": 1, "memory": "2 GB", "disk": "12 GB",
                  "address": GUEST_ADDRESS, "settings": settings}
         self.node.configure(NODE + ("" if settings is None else f"guests: {json.dumps([guest])}\n"))
@@ -112,6 +121,9 @@ def running_cluster(name: str, program: str, copies: CondaCopies) -> Iterator[Cl
     """The body of a fixture. The guest does not exist yet."""
     def prepare(node: ContainerNode) -> None:
         use_wireguard_go(node)
+        node.install(f"{node.lower}{QEMU}", f"{QEMU}.real")
+        node.stored(QEMU).write_text(COUNTING_QEMU)
+        node.stored(QEMU).chmod(0o755)
         for path, text in NAME_SERVER.items():
             node.stored(path).write_text(text)
         add_images(node, program, ["kubernetes"], copies)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import guest
 import kube
-import yaml  # type: ignore
+import yaml  # type: ignore[import]
 
 # The API server can validate other objects only once these exist.
 PREREQUISITES = ("Namespace", "CustomResourceDefinition", "ServiceAccount", "PriorityClass", "RuntimeClass")
@@ -100,24 +100,33 @@ def switch_strategies(manifests: Manifests) -> None:
             kube.kubectl("patch", "--type=merge", f"--patch={patch}", *identity.words())
 
 
-def apply(name: str, manifests: Manifests, spared: Manifests) -> None:
-    """`name` identifies the set, and `spared` belongs to another one. Objects are recorded before they are created, so
-    that an interrupted run forgets none. If the API server refuses one, no workload has changed."""
-    def record(identities: Iterable[Identity]) -> None:
-        guest.put(path, json.dumps(sorted(identities)), 0o600)
+def recorded(name: str) -> set[Identity]:
+    return {Identity(*row) for row in json.loads(guest.get(f"{kube.STATE}/{name}.json") or "[]")}
 
-    path = f"{kube.STATE}/{name}.json"
-    recorded = {Identity(*row) for row in json.loads(guest.get(path) or "[]")}
+
+def record(name: str, identities: Iterable[Identity]) -> None:
+    guest.put(f"{kube.STATE}/{name}.json", json.dumps(sorted(identities)), 0o600)
+
+
+def create(name: str, manifests: Manifests, *options: str) -> set[str]:
+    """Objects are recorded before they exist, so that an interrupted run forgets none."""
+    record(name, {*recorded(name), *manifests})
+    return server_side(manifests, *options)
+
+
+def validate(name: str, manifests: Manifests) -> None:
+    """If the API server refuses an object, no workload has changed."""
     first = {identity: manifests[identity] for identity in sorted(manifests) if identity.kind in PREREQUISITES}
-    rest = {identity: text for identity, text in manifests.items() if identity not in first}
-    record({*recorded, *first})
-    current = server_side(first)  # by kind, and so Namespaces before ServiceAccounts
+    create(name, first)  # by kind, and so Namespaces before ServiceAccounts
     if definitions := [f"crd/{identity.name}" for identity in first if identity.kind == "CustomResourceDefinition"]:
         kube.kubectl("wait", "--for=condition=Established", "--timeout=5m", *definitions)
-    switch_strategies(rest)
-    server_side(rest, "--dry-run=server")
-    record({*recorded, *manifests})
-    current |= server_side(rest)
-    for identity in sorted(recorded - set(manifests) - set(spared)):
+    switch_strategies(manifests)
+    server_side(manifests, "--dry-run=server")
+
+
+def apply(name: str, manifests: Manifests, spared: Manifests) -> None:
+    """For valid manifests. `name` identifies the set, and `spared` belongs to another one."""
+    current = create(name, manifests, "--validate=false")
+    for identity in sorted(recorded(name) - set(manifests) - set(spared)):
         delete(identity, current)
-    record(manifests)
+    record(name, manifests)
