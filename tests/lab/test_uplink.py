@@ -314,7 +314,7 @@ def test_storage_links_are_added_changed_rolled_back_and_removed(bench):
     assert bench.sh("cat /sys/class/net/rfs-tagged/ifindex") == index and bench.reachable("192.168.42.11")
     assert not {"192.168.40.11/24", "192.168.41.11/24"} & set(bench.sh("ip -br address").split())
     bench.unplug(1)
-    assert "no interface has 192.168.42.11/24" in network_status(bench)["links"][0]["problem"]
+    assert "rfs-tagged has no carrier" in network_status(bench)["links"][0]["problem"]
     bench.plug(1)
     change(bench, links())
     assert "192.168.4" not in bench.sh("ip -br address") and bench.reachable(ADDRESS)
