@@ -29,7 +29,7 @@ backup: {{repository: /srv/backup}}
 # The CPU features are those that cost the emulator most.
 COUNTING_QEMU = f"""#!/bin/sh
 case "$*" in
-*guest=*) exec {QEMU}.real "$@" -icount shift=0,sleep=on -cpu max,la57=off,pku=off,smap=off ;;
+*guest=*) exec {QEMU}.real "$@" -icount shift=0,sleep=on -cpu max,la57=off,pku=off,smap=off,erms=off,fsrm=off ;;
 esac
 exec {QEMU}.real "$@"
 """

@@ -2,6 +2,7 @@
 """Paths, programs and the API of this guest's Kubernetes cluster."""
 
 import base64
+import functools
 import http.client
 import json
 import os
@@ -51,14 +52,24 @@ def kubectl(*words: str, given: str = "") -> str:
     return run(program("kubectl"), f"--kubeconfig={ADMIN}", f"--cache-dir={CACHE}", *words, given=given)
 
 
+def ask_once(*argv: str) -> str:
+    """These programs start slowly. An upgrade replaces them with other inodes."""
+    return _answer(os.stat(argv[0]).st_ino, *argv)
+
+
+@functools.cache
+def _answer(_inode: int, *argv: str) -> str:
+    return run(*argv)
+
+
 def version(tree: str = TREE) -> str:
     """Such as v1.34.3."""
-    return run(program("kubeadm", tree), "version", "--output=short").strip()
+    return ask_once(program("kubeadm", tree), "version", "--output=short").strip()
 
 
 def dns_version(tree: str = DNS_TREE) -> str:
     """Such as 1.12.1."""
-    return run(tree + "/coredns", "-version").split()[0].removeprefix("CoreDNS-")
+    return ask_once(tree + "/coredns", "-version").split()[0].removeprefix("CoreDNS-")
 
 
 def kubeconfig_value(text: str, key: str) -> str:

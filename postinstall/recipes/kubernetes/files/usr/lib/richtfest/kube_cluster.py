@@ -16,7 +16,6 @@ NETWORKS = (("10.244.0.0/16", "10.96.0.0/16"), ("172.28.0.0/16", "172.29.0.0/16"
 KUBEADM = "kubeadm.k8s.io/v1beta4"
 CNI = "/etc/cni/net.d/10-richtfest.conflist"
 ETCD_DATA = "/var/lib/etcd/default"
-ETCD_CERTIFICATES = ("etcd-ca", "etcd-server", "apiserver-etcd-client", "etcd-healthcheck-client", "etcd-peer")
 TIMEOUTS = {"controlPlaneComponentHealthCheck": "15m", "kubeletHealthCheck": "10m", "kubernetesAPICall": "5m",
             "upgradeManifests": "15m"}
 CA_YEARS = 30
@@ -101,8 +100,7 @@ def initialise(description: kube.Json) -> None:
     guest.put(CNI, json.dumps(pod_network(description["subnet"]), indent=1) + "\n")
     guest.put(kube.CONFIGURATION, as_yaml(configuration(description, kube.version())), 0o600)
     guest.say("starting etcd")
-    for name in ETCD_CERTIFICATES:
-        kubeadm_for_certificates("init", "phase", "certs", name)
+    kubeadm_for_certificates("init", "phase", "certs", "all")
     guest.systemctl("restart", "etcd.service")
     guest.say("running kubeadm init")
     kube.run(kube.program("kubeadm"), "init", "--config", kube.CONFIGURATION, "--skip-token-print")
