@@ -466,7 +466,7 @@ def test_recipes_hold_together(folder):
                 found = [root / word.lstrip("/") for root in (files, TOP / "image/data/guest-root") if (root / word.lstrip("/")).exists()]
                 assert found and os.access(found[0], os.X_OK), word
     for script in (files / "usr/lib/richtfest").glob("*"):
-        if script.read_text().startswith(("#!/usr/bin/python3", "# SPDX")) and script.suffix not in (".php", ".pl", ".psgi"):
+        if script.read_text().startswith(("#!/usr/bin/python3", "# SPDX")) and script.suffix in ("", ".py"):
             compile(script.read_text(), str(script), "exec")
         elif script.read_text().startswith("#!/bin/sh"):
             assert subprocess.run(["sh", "-n", script]).returncode == 0

@@ -127,6 +127,7 @@ def test_a_packed_image_has_a_program_that_runs(tmp_path):
     command = ["unshare", "--map-root-user", f"--root={tmp_path}", *config["config"]["Entrypoint"]]
     environment = {"PATH": "/usr/bin:" + config["config"]["Env"][0].removeprefix("PATH=")}
     assert subprocess.check_output(command, env=environment) == b"runs\n"
+    assert "tcp" in (tmp_path / "etc/protocols").read_text()  # for the nft of kube-proxy
 
 
 DEPLOYMENT = {"metadata": {"name": "web", "namespace": "default", "generation": 2}, "spec": {"replicas": 1},

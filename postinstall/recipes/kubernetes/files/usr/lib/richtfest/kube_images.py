@@ -19,13 +19,15 @@ PAUSE = REPOSITORY + "/pause:debian"  # as in /etc/containerd/config.toml
 CTR = ("ctr", "--namespace=k8s.io")
 PINNED = "io.cri-containerd.pinned=pinned"  # exempts an image from the kubelet's garbage collection
 LOADER = "/lib64/ld-linux-x86-64.so.2"  # some programs need it although they link no library
+# Without it, nft lists protocols by number. A restarted kube-proxy then takes its own rules for stale and deletes them.
+PROTOCOLS = "/etc/protocols"
 
 
 def files_of(programs: list[str]) -> dict[str, str]:
     """Sources by their path in the image."""
     files = {f"usr/local/bin/{os.path.basename(path)}": path for path in programs}
     libraries = {LOADER, *(found for path in programs for found in re.findall(r"=> (/\S+)", guest.ask("ldd", path)[1]))}
-    return files | {path[1:]: path for path in sorted(libraries)}
+    return files | {path[1:]: path for path in sorted({*libraries, PROTOCOLS})}
 
 
 def add(archive: tarfile.TarFile, name: str, content: IO[bytes]) -> None:
