@@ -45,10 +45,17 @@ struct rf_artefact_store *rf_artefact_shelf_store(rf_artefact_shelf *shelf)
     return &shelf->build->store;
 }
 
+bool rf_artefact_shelf_is_optional(const rf_artefact_shelf *shelf, const struct rf_artefact *artefact)
+{
+    rf_autofree char *wanted = rf_build_wanted_by(shelf->build, artefact);
+    rf_autofree char *named = rf_build_named_by(shelf->build, artefact);
+    return named && !wanted;
+}
+
 json_t *rf_artefact_shelf_json(const rf_artefact_shelf *shelf, const struct rf_artefact *artefact)
 {
     const enum rf_artefact_state state = rf_artefact_look(&shelf->build->store, artefact);
-    rf_autofree char *recipes = rf_build_wanted_by(shelf->build, artefact);
+    rf_autofree char *recipes = rf_build_named_by(shelf->build, artefact);
     json_t *json = rf_build_artefact_json(shelf->build, artefact);
     json_object_set_new(json, "title", json_string(artefact->title));
     json_object_set_new(json, "state", json_string(rf_artefact_state_name(state)));
@@ -64,7 +71,7 @@ char *rf_artefact_shelf_text(const rf_artefact_shelf *shelf, const struct rf_art
 {
     const struct rf_artefact_store *store = &shelf->build->store;
     const enum rf_artefact_state state = rf_artefact_look(store, artefact);
-    rf_autofree char *recipes = rf_build_wanted_by(shelf->build, artefact);
+    rf_autofree char *recipes = rf_build_named_by(shelf->build, artefact);
     char *text = rf_format("%-24s %-10s %-9s %s, %s\n", artefact->name, artefact->version,
                            rf_artefact_state_name(state), artefact->title, artefact->licence);
     rf_append(&text, "    for %s\n", recipes ? recipes : "no available recipe");

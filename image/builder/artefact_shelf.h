@@ -19,6 +19,9 @@ RF_GUARD(rf_artefact_shelf, rf_artefact_shelf_free);
 const struct rf_artefacts *rf_artefact_shelf_manifest(const rf_artefact_shelf *shelf);
 struct rf_artefact_store *rf_artefact_shelf_store(rf_artefact_shelf *shelf);
 
+/* Whether only optional recipes need it. */
+bool rf_artefact_shelf_is_optional(const rf_artefact_shelf *shelf, const struct rf_artefact *artefact);
+
 /* Everything about one, for programs: what its manifest says, "state", "recipes", "path" where it is in the cache. The caller owns
  * it. */
 json_t *rf_artefact_shelf_json(const rf_artefact_shelf *shelf, const struct rf_artefact *artefact);

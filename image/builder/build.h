@@ -147,6 +147,9 @@ bool rf_build_waits(const rf_build *build, const struct rf_artefact *artefact);
 /* The recipes that are built and name it: "nextcloud, dolibarr"; NULL: none. The caller frees it. */
 char *rf_build_wanted_by(const rf_build *build, const struct rf_artefact *artefact);
 
+/* The same, with the recipes that are not built. */
+char *rf_build_named_by(const rf_build *build, const struct rf_artefact *artefact);
+
 /* An event of what is told like a step, but is none of a plan. Negative `seconds`: not said. */
 void rf_build_tell(rf_events *events, const struct rf_step *step, enum rf_state state, double seconds,
                    const char *message);

@@ -12,16 +12,26 @@ bool rf_build_waits(const rf_build *build, const struct rf_artefact *artefact)
     return build->waiting[artefact - build->artefacts.items] != NULL;
 }
 
-char *rf_build_wanted_by(const rf_build *build, const struct rf_artefact *artefact)
+static char *recipes_with(const rf_build *build, const struct rf_artefact *artefact, bool all)
 {
     char *names = NULL;
     for (size_t i = 0; i < build->recipes_count; i++) {
         const struct rf_image_recipe *recipe = &build->recipes[i];
-        for (size_t j = 0; recipe->wanted && recipe->artefacts[j]; j++)
+        for (size_t j = 0; (all || recipe->wanted) && recipe->artefacts[j]; j++)
             if (strcmp(recipe->artefacts[j], artefact->name) == 0)
                 rf_append(&names, "%s%s", names ? ", " : "", recipe->name);
     }
     return names;
+}
+
+char *rf_build_wanted_by(const rf_build *build, const struct rf_artefact *artefact)
+{
+    return recipes_with(build, artefact, false);
+}
+
+char *rf_build_named_by(const rf_build *build, const struct rf_artefact *artefact)
+{
+    return recipes_with(build, artefact, true);
 }
 
 void rf_build_tell(rf_events *events, const struct rf_step *step, enum rf_state state, double seconds,

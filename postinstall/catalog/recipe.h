@@ -85,7 +85,8 @@ typedef struct rf_recipe {
     char *name;      /* the folder's */
     char *directory; /* the folder's path */
     char *title;
-    char *image; /* file below RF_BASE_IMAGES; NULL: fetched */
+    char *image;         /* file below RF_BASE_IMAGES; NULL: fetched */
+    bool image_optional; /* the default ISO lacks it */
     struct rf_recipe_fetch fetch;
     struct rf_recipe_machine machine;
     /* Arrays of strings: the image's units to enable, its build command, and the required and optional artefacts. */

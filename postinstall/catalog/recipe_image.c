@@ -46,6 +46,7 @@ void rf_recipe_read_image(rf_recipe *recipe, const struct rf_reader *root)
     else if (built && fetched)
         rf_reader_problem(root, "fetch", "an image is either built or downloaded; remove 'image' or 'fetch'");
     recipe->image = RF_STEAL(image.file);
+    recipe->image_optional = image.optional;
     recipe->image_enable = strings_of(image.enable, SIZE_MAX);
     recipe->image_build = strings_of(image.build, SIZE_MAX);
     recipe->artefacts = strings_of(image.artefacts, image.required_artefacts);

@@ -27,7 +27,10 @@ char *rf_base_image_require(struct rf_step_env *env, const struct rf_node_guest 
         return RF_STEAL(path);
     rf_fail(err, RF_FAILED,
             "the base image of recipe '%s' is not on this node: %s; attach the ISO and run `richtfest image import`, "
-            "or copy the ISO to the node and run `richtfest image import FILE`",
-            guest->recipe->name, path);
+            "or copy the ISO to the node and run `richtfest image import FILE`%s",
+            guest->recipe->name, path,
+            guest->recipe->image_optional
+                ? "; the default ISO lacks this recipe, so build one that names it in `--recipe`"
+                : "");
     return NULL;
 }

@@ -65,6 +65,14 @@ def test_list_says_what_to_do(desk):
     assert f"http://127.0.0.1:1/app.tar.gz, or place app-1.0.tar.gz in {desk.folder}" in text
 
 
+def test_the_artefact_of_an_optional_recipe_is_fetched_only_by_name(desk):
+    (desk.recipes / "cloud/recipe.yaml").write_text("image: {file: cloud.qcow2, optional: true}\nartefacts: [app]\n")
+    (desk.folder / "app-1.0.tar.gz").write_bytes(CONTENT)
+    assert "for cloud" in desk.run("list").stdout
+    assert desk.run("fetch").returncode == 0 and desk.state() != "ready"
+    assert desk.run("fetch", "app").returncode == 0 and desk.state() == "ready"
+
+
 def test_fetch_from_a_mirror_and_verify(desk):
     (desk.mirror / "app-1.0.tar.gz").write_bytes(CONTENT)
     done = desk.run("fetch", "--artefact-mirror", desk.serve())

@@ -87,7 +87,8 @@ static size_t fetch_all(rf_artefact_shelf *shelf, const struct options *options,
     size_t failed = 0;
     for (size_t i = 0; i < manifest->count; i++) {
         rf_autofree char *note = NULL;
-        if (!chosen(options, &manifest->items[i]))
+        if (!chosen(options, &manifest->items[i]) ||
+            (!options->names[0] && rf_artefact_shelf_is_optional(shelf, &manifest->items[i])))
             continue;
         failed += rf_artefact_shelf_fetch(shelf, &manifest->items[i], options->pin ? &options->wanted : NULL,
                                           session->runner, session->events, &note, NULL) < 0;
