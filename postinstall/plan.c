@@ -115,6 +115,15 @@ static void add_admins_old(const rf_node_model *model, const json_t *facts, rf_p
                     "Lock the account and remove the SSH keys of %s: no longer in the profile", names);
 }
 
+static void add_isolation(const rf_node_model *model, const json_t *files, rf_plan *plan)
+{
+    rf_autofree char *rules = rf_isolation_text(model);
+    struct rf_step *step = rf_plan_add(plan, &rf_step_isolation, model, RF_PHASE_NODE, "isolation",
+                                       "Isolate the guests from each other, except for their service ports%s",
+                                       rf_profile_has_public(model->profile) ? ", and forward their public ports" : "");
+    step->done = same_digest(json_object_get(files, RF_ISOLATION_FILE), rules);
+}
+
 static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *plan)
 {
     const json_t *files = json_object_get(facts, "files"), *pool = json_object_get(facts, "pool");
@@ -125,6 +134,8 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
                     rf_node_published(model) ? ", the public hostnames" : "", rf_node_vpn(model) ? ", the VPN" : "");
     step->done = same_digest(json_object_get(files, RF_FIREWALL_FILE), rules);
     rf_cluster_network_plan_add(model, facts, plan);
+    if (model->guests_count == 0 && json_object_get(facts, "public")) /* the last guest's ports are still forwarded */
+        add_isolation(model, files, plan);
     if (model->guests_count == 0 || rf_json_true(facts, "pool_unmounted"))
         return;
     step = rf_plan_add(plan, &rf_step_ca, model, RF_PHASE_NODE, "ca", "Create the node's certificate authority");
@@ -132,11 +143,7 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
     step = rf_plan_add(plan, &rf_step_network, model, RF_PHASE_NODE, "network/" RF_NETWORK_NAME,
                        "Create the guest network %s", model->profile->network.guests.subnet);
     step->done = network_done(model, facts);
-    rf_autofree char *isolation = rf_isolation_text(model);
-    step = rf_plan_add(plan, &rf_step_isolation, model, RF_PHASE_NODE, "isolation",
-                       "Isolate the guests from each other, except for their service ports%s",
-                       rf_profile_has_public(model->profile) ? ", and forward their public ports" : "");
-    step->done = same_digest(json_object_get(files, RF_ISOLATION_FILE), isolation);
+    add_isolation(model, files, plan);
     step = rf_plan_add(plan, &rf_step_pool, model, RF_PHASE_NODE, "pool/" RF_POOL_NAME,
                        "Create the storage pool for guest disks");
     step->done = rf_json_true(pool, "active") && rf_json_true(pool, "autostart");

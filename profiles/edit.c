@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define DATA_DISKS "data_disks"
+#define PUBLIC_PORTS "ports"
 
 static const rf_node empty_map = {.kind = RF_NODE_MAP}, empty_list = {.kind = RF_NODE_LIST};
 
@@ -91,13 +92,32 @@ static bool lists_disks(const rf_node *list)
     return rf_same(list->key, DATA_DISKS);
 }
 
+/* The key whose value may stand for an entry of the list. */
+static const char *main_key_of(const rf_node *list)
+{
+    return lists_disks(list) ? "size" : rf_same(list->key, PUBLIC_PORTS) ? "port" : "name";
+}
+
+/* The entry of `public.ports` with this port, however it is spelled; or NULL. */
+static const rf_node *port_entry(const rf_node *list, const char *port)
+{
+    rf_autofree char *wanted = port && rf_same(list->key, PUBLIC_PORTS) ? rf_spell_port(port) : NULL;
+    for (size_t i = 0; wanted && i < list->count; i++) {
+        const rf_node *entry = &list->children[i];
+        rf_autofree char *found = rf_spell_port((rf_node_child(entry, "port") ?: entry)->text ?: "");
+        if (rf_same(found, wanted))
+            return entry;
+    }
+    return NULL;
+}
+
 static const rf_node *entry_like(const rf_node *list, const rf_node *value)
 {
     for (size_t i = list->count; i-- > 0;)
         if (rf_node_same(&list->children[i], value) ||
-            rf_node_same(rf_node_child(&list->children[i], lists_disks(list) ? "size" : "name"), value))
+            rf_node_same(rf_node_child(&list->children[i], main_key_of(list)), value))
             return &list->children[i];
-    return NULL;
+    return port_entry(list, value->text);
 }
 
 static int remove_child(rf_node *parent, const rf_node *child, rf_error **err)
@@ -145,11 +165,11 @@ static int change_child(rf_node *parent, rf_node *child, const char *path, const
 static int change_entry(rf_node *list, const char *path, const struct rf_edit *edit, rf_error **err)
 {
     rf_autofree char *selector = rf_format("%.*s", (int)strcspn(path + 1, "]"), path + 1);
-    const char *rest = path + strlen(selector) + 2, *main_key = lists_disks(list) ? "size" : "name";
+    const char *rest = path + strlen(selector) + 2, *main_key = main_key_of(list);
     rest += *rest == '.';
     if (list->kind == RF_NODE_TEXT)
         wrap(list, NULL);
-    rf_node *entry = (rf_node *)rf_node_entry(list, selector);
+    rf_node *entry = (rf_node *)(rf_node_entry(list, selector) ?: port_entry(list, selector));
     if (!entry)
         return rf_fail(err, RF_BAD_PROFILE, "the profile has no entry '%s' there", selector);
     if (entry->kind == RF_NODE_TEXT && strcmp(rest, main_key) == 0)

@@ -172,7 +172,7 @@ static void check_sites(const struct check *check)
     }
 }
 
-/* The profile does not know an address that comes by DHCP. The guests' own are on lo. */
+/* The profile does not know an address that comes by DHCP or from the boot arguments. The guests' own are on lo. */
 static void check_public_address(const struct check *check, size_t index, enum rf_family family)
 {
     const json_t *network = check->machine->network;
@@ -181,7 +181,7 @@ static void check_public_address(const struct check *check, size_t index, enum r
     bool taken = rf_ip_equal(address, rf_json_string(rf_net_default_route(network, NULL, family), "gateway"));
     size_t at = 0;
     for (const json_t *entry; (entry = rf_net_next_address(network, NULL, &at));)
-        taken |= rf_json_true(entry, "dynamic") && rf_ip_equal(address, rf_json_string(entry, "address"));
+        taken |= !rf_json_is(entry, "interface", "lo") && rf_ip_equal(address, rf_json_string(entry, "address"));
     if (taken)
         rf_profile_problem(check->profile, check->errors, key,
                            "%s is the node's own address or its gateway, and the node would become unreachable; remove "

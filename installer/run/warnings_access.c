@@ -194,9 +194,9 @@ static void warn_public_guest(const struct rf_node_guest *guest, size_t index, r
     if (public->from.count && !guest->published && !public->ports_count)
         rf_profile_problem(profile, warnings, key, "`from` limits nothing: the guest has neither `host` nor `ports`");
     if (families == RF_IPV4 && public->address && guest->asked->ipv6)
-        rf_profile_problem(profile, warnings, key, "%s sends IPv6 from the node's address, and receives none; %s",
-                           guest->asked->name,
-                           profile->cluster.id ? "remove `ipv6` from a mail server" : "set `address6`");
+        rf_profile_problem(profile, warnings, key,
+                           "%s sends IPv6 from the node's address, and receives none; remove `ipv6`%s",
+                           guest->asked->name, profile->cluster.id ? "" : ", or set `address6`");
     for (size_t i = 0; families && i < public->ports_count; i++)
         if (lacks_source(rf_public_sources(guest->asked, &public->ports[i]), families))
             rf_profile_problem(profile, warnings, key,

@@ -88,7 +88,8 @@ json_t *rf_exposure(const rf_node_model *model)
 static bool is_applied(const rf_node_model *model)
 {
     rf_autofree char *rules = rf_isolation_text(model), *path = rf_node_path(model, RF_ISOLATION_FILE);
-    return !model->guests_count || !rf_exists(path) ||
+    return (!model->guests_count && !rf_record_exists(rf_record(model->root, RF_REC_PUBLIC, NULL))) ||
+           !rf_exists(path) ||
            (rf_config_file_is(model->root, RF_ISOLATION_FILE, rules) && rf_proxy_sources_applied(model));
 }
 

@@ -62,9 +62,10 @@ static char *arp(const rf_node_model *model)
 }
 
 /* A host on a storage link may ping the node. It reaches a service only if that service's `from` lists it. */
-static void append_links(char **text, const rf_profile *profile)
+static void append_links(char **text, const rf_node_model *model)
 {
-    rf_autofree char *links = rf_links_networks(profile);
+    const rf_profile *profile = model->profile;
+    rf_autofree char *links = rf_links_networks(model);
     if (!links)
         return;
     if (rf_sources_have_address(&profile->access.ssh.from))
@@ -89,7 +90,7 @@ static char *node(const rf_node_model *model)
         rf_append(&text, "        iifname \"" RF_VPN_INTERFACE "\" ip saddr { %s } drop\n", sites);
     rf_cluster_rules_input(&text, model);
     if (model)
-        append_links(&text, model->profile);
+        append_links(&text, model);
     if (model && rf_vpn_uses_node_dns(model))
         rf_append(&text, "        iifname \"" RF_VPN_INTERFACE "\" meta l4proto { tcp, udp } th dport 53 accept\n");
     rf_append(&text, "%s%s", world, published ? proxy : "");

@@ -222,9 +222,9 @@ static void append_outward(char **text, const rf_node_model *model)
                     "        accept\n");
 }
 
-static void append_links(char **text, const rf_profile *profile)
+static void append_links(char **text, const rf_node_model *model)
 {
-    rf_autofree char *links = rf_links_networks(profile);
+    rf_autofree char *links = rf_links_networks(model);
     if (links)
         rf_append(text,
                   "        ip saddr { %s } ct direction original drop comment \"storage links\"\n"
@@ -240,7 +240,7 @@ static char *routed(const rf_node_model *model)
     rf_protected_set(&text, model->profile);
     append_owners(&text, model);
     rf_ipv6_rules_forward(&text, model);
-    append_links(&text, model->profile);
+    append_links(&text, model);
     rf_public_rules_forward(&text, model);
     rf_directory_rules_forward(&text, model);
     rf_cluster_rules_forward(&text, model);

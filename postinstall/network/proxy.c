@@ -2,6 +2,7 @@
 /* Caddy's configuration, and Caddy. */
 #include "postinstall/network/proxy.h"
 
+#include "base/core/config_file.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
@@ -36,6 +37,8 @@ enum {
 #define AUTHORITY RF_PROXY_DIR "/authority.pem"
 #define KEY RF_PROXY_DIR "/authority.key"
 #define ROOT RF_PROXY_DIR "/root.pem"
+/* Exists from a change of the configuration until Caddy has loaded it; otherwise a revoked source could stay admitted. */
+#define RELOAD_OWED RF_RUN_DIR "/proxy-reload"
 
 static char *read_text(const rf_node_model *model, const char *file)
 {
@@ -199,7 +202,7 @@ bool rf_proxy_sources_applied(const rf_node_model *model)
 {
     rf_autofree char *written = read_text(model, RF_PROXY_FILE), *wanted = rf_proxy_text(model);
     rf_autofree char *left = access_lines(written), *right = access_lines(wanted);
-    return strcmp(left, right) == 0;
+    return strcmp(left, right) == 0 && (!written || rf_config_file_is(model->root, RELOAD_OWED, NULL));
 }
 
 /* The package's unit with our configuration, and a place for its socket. On a node with encrypted disks configuration and certificates are there when those
@@ -280,7 +283,7 @@ static enum rf_probe probe_service(struct rf_step_env *env, const rf_node_model 
     if (!rf_node_published(model))
         return rf_exists(path) ? RF_PROBE_TODO : RF_PROBE_DONE;
     if (!holds(model, RF_PROXY_FILE, wanted) || !holds(model, DROP_IN, drop_in) || !authority_good(model) ||
-        !anchor_good(model))
+        !anchor_good(model) || !rf_config_file_is(model->root, RELOAD_OWED, NULL))
         return RF_PROBE_TODO;
     if (rf_front_standby(model))
         return RF_PROBE_DONE;
@@ -343,6 +346,8 @@ static int write_configuration(struct rf_step_env *env, const rf_node_model *mod
         return -1;
     if (validate(env, new, err) < 0)
         return rf_wrap(err, "the new reverse proxy configuration was not applied");
+    if (rf_config_file_set(model->root, RELOAD_OWED, "", 0600, err) < 0)
+        return -1;
     if (rename(new, path) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", new, path);
     return rf_make_dirs(directory, 0755, err) < 0 ? -1 : write_text(model, DROP_IN, drop_in, 0644, err);
@@ -359,7 +364,7 @@ static int make_places(const rf_node_model *model, const struct rf_account *acco
 }
 
 /* The image has the unit masked, because nothing is published until somebody says so. */
-static int take_over(struct rf_step_env *env, rf_error **err)
+static int take_over(struct rf_step_env *env, const rf_node_model *model, rf_error **err)
 {
     static const char *const words[][4] = {{"unmask", "--quiet", UNIT, NULL},
                                            {"daemon-reload", NULL},
@@ -368,7 +373,7 @@ static int take_over(struct rf_step_env *env, rf_error **err)
     for (size_t i = 0; i < RF_COUNT(words); i++)
         if (rf_run_service(env->runner, RF_ARGV("systemctl", words[i][0], words[i][1], words[i][2]), err) < 0)
             return -1;
-    return 0;
+    return rf_config_file_set(model->root, RELOAD_OWED, NULL, 0, err);
 }
 
 static int stop(struct rf_step_env *env, const rf_node_model *model, rf_error **err)
@@ -391,7 +396,7 @@ static int proxy_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         write_configuration(env, model, err) < 0)
         return -1;
     const bool retry = retries_acme(model); /* before Caddy starts: a fallback issued in this run stays */
-    if (take_over(env, err) < 0 || (retry && discard_fallbacks(env, model, err) < 0))
+    if (take_over(env, model, err) < 0 || (retry && discard_fallbacks(env, model, err) < 0))
         return -1;
     return retry ? rf_run_service(env->runner, RF_ARGV("systemctl", "restart", UNIT), err) : 0;
 }
@@ -431,7 +436,7 @@ static int follow_acme(struct rf_step_env *env, const rf_node_model *model, rf_e
     rf_autofree char *wanted = rf_proxy_text(model);
     if (!rf_node_published(model) || holds(model, RF_PROXY_FILE, wanted))
         return 0;
-    return write_configuration(env, model, err) < 0 ? -1 : take_over(env, err);
+    return write_configuration(env, model, err) < 0 ? -1 : take_over(env, model, err);
 }
 
 static int proxy_verify(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -38,5 +38,5 @@ int rf_proxy_write(const rf_node_model *model, rf_error **err);
  * Unless the run is unattended, it also discards fallback certificates and restarts Caddy, which then retries ACME. */
 extern const struct rf_step_ops rf_step_proxy;
 
-/* Whether the written configuration has the profile's hostnames, each with exactly its `public.from`. */
+/* Whether Caddy has been given the profile's hostnames, each with exactly its `public.from`. */
 bool rf_proxy_sources_applied(const rf_node_model *model);

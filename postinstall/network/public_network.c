@@ -8,6 +8,7 @@
 #include "postinstall/model/record.h"
 #include "postinstall/network/public_rules.h"
 #include "postinstall/uplink/net_state.h"
+#include "profiles/schema/public.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -175,6 +176,24 @@ static void forget_changed_sources(rf_runner *runner, const json_t *from, const 
     }
 }
 
+/* Only this port's: a revoked client's entry must stay, or the guest's next datagram would open the flow again. The
+ * flows of a large range, such as RTP, end by themselves. */
+static void forget_former_target(rf_runner *runner, const char *forward)
+{
+    enum { PORTS_MAX = 16 };
+    rf_autofree char *address = rf_format("%.*s", (int)strcspn(forward, " "), forward);
+    const char *ports = strchrnul(forward, ' ');
+    rf_autofree char *text = rf_format("%.*s", (int)strcspn(ports + (*ports != '\0'), " "), ports + (*ports != '\0'));
+    const struct rf_port_span span = rf_port_span(text);
+    for (unsigned port = span.first; span.protocol && span.last - span.first < PORTS_MAX && port <= span.last; port++) {
+        rf_autofree char *number = rf_format("%u", port);
+        rf_run_argv(runner,
+                    RF_ARGV("conntrack", "--delete", "--proto", "udp", "--mark", RF_PUBLIC_MARK, "--orig-port-dst",
+                            number, rf_ip_family(address) ? "--orig-dst" : NULL, address),
+                    NULL);
+    }
+}
+
 /* A conntrack entry keeps its translation for as long as packets refresh it, which a SIP trunk does for ever. The
  * command fails if it finds no entry. */
 static void forget_translations(const struct sync *sync)
@@ -183,17 +202,15 @@ static void forget_translations(const struct sync *sync)
     const bool front_moved = rf_json_string(sync->wanted, "front") && rf_json_string(sync->active, "front") &&
                              sync->holds != rf_json_true(sync->active, "holds");
     const char *text;
-    bool new_udp = false;
     for (size_t i = 0; front_moved && (text = text_at(sync->wanted, "guests", i)); i++) {
         rf_run_argv(runner, RF_ARGV("conntrack", "--delete", "--orig-src", text), NULL);
         rf_run_argv(runner, RF_ARGV("conntrack", "--delete", "--reply-src", text), NULL);
     }
     forget_changed_sources(runner, sync->wanted, sync->active);
     forget_changed_sources(runner, sync->active, sync->wanted);
-    for (size_t i = 0; (text = text_at(sync->wanted, "udp", i)); i++)
-        new_udp |= !has_text(sync->active, "udp", text);
-    if (new_udp && sync->active)
-        rf_run_argv(runner, RF_ARGV("conntrack", "--delete", "--proto", "udp", "--mark", RF_PUBLIC_MARK), NULL);
+    for (size_t i = 0; sync->active && (text = text_at(sync->wanted, "udp", i)); i++)
+        if (!has_text(sync->active, "udp", text))
+            forget_former_target(runner, text);
 }
 
 /* The front unit's directory is still there while it stops, but its address is not. */

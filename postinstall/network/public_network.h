@@ -4,8 +4,10 @@
  * They follow RF_REC_PUBLIC and not the profile, so an edit that was not applied changes nothing at a boot or failover:
  *
  *   {"format": 1, "addresses": [the guests' own], "guests": [the public guests' private IPv4 addresses],
- *    "sources": ["PRIVATE PUBLIC", …], "udp": [a text for each forwarded UDP port],
+ *    "sources": ["PRIVATE PUBLIC", …], "udp": ["PUBLIC udp/PORTS to PRIVATE:PORT", …],
  *    "front": the front role's address in a cluster, "router6": the node's address in the guests' IPv6 network}
+ *
+ * PUBLIC is "node" for the node's addresses, and PORT is 0 if the guest's ports are the same.
  */
 #pragma once
 

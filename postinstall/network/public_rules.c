@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/model/ipv6.h"
+#include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/protected.h"
 #include "postinstall/network/vpn_sites.h"
@@ -17,6 +18,7 @@ enum { TCP_IP_HEADERS = 40 };
 #define MESH "\"" RF_MESH_PREFIX "*\""
 #define OUTSIDE "oifname != { " BRIDGE ", \"" RF_VPN_INTERFACE "\" } oifname != " MESH
 #define PRIVATE "{ 10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16 }"
+#define DUMMY_ADDRESS "192.0.0.8" /* RFC 7600 */
 
 static const char *nft_family(enum rf_family family)
 {
@@ -83,6 +85,8 @@ static void append_mesh_forward(char **text, const rf_node_model *model, const c
     rf_autofree char *networks = inside(model), *own = own_addresses(model, RF_IPV4);
     rf_autofree char *in = rf_format("ip daddr { %s } ip saddr != { %s }", guests, networks);
     rf_autofree char *out = rf_format("ip saddr { %s } ip daddr != { %s }", guests, networks);
+    /* A new front must not take a connection to a public port for an outgoing one, which no revocation would end. */
+    rf_append(text, "        " OUTSIDE " %s ct state new " RF_TCP_REPLY " reject with tcp reset\n", out);
     rf_append(text,
               "        iifname " MESH " oifname " BRIDGE " %s accept\n"
               "        iifname " BRIDGE " oifname " MESH " %s goto outward\n"
@@ -106,12 +110,16 @@ void rf_public_rules_forward(char **text, const rf_node_model *model)
 }
 
 /* The reply to a client inside must pass the translating node again. The client appears as the address that it called,
- * because guests trust the gateway's. A member that hosts the guest would drop a packet with its own address. */
+ * but never as the gateway, which guests trust. A member that hosts the guest would drop a packet with its own
+ * address. */
 static void append_hairpin(char **text, const rf_node_model *model)
 {
     static const char rule[] = "        ct mark " RF_PUBLIC_MARK " %s saddr %s snat %s to ct original %s daddr\n";
     rf_autofree char *networks = inside(model), *network6 = rf_guest_network6(model);
     rf_autofree char *clients = rf_format("{ %s }", model->cluster ? networks : model->profile->network.guests.subnet);
+    rf_autofree char *gateway = rf_subnet_node(&model->subnet);
+    rf_append(text, "        ct mark " RF_PUBLIC_MARK " ip saddr %s ct original ip daddr %s snat ip to %s\n", clients,
+              gateway, model->cluster ? model->cluster->self->address : DUMMY_ADDRESS);
     rf_append(text, rule, "ip", clients, "ip", "ip");
     if (model->cluster)
         rf_append(text, rule, "ip", "@" RF_MEMBERS_SET, "ip", "ip");
@@ -233,22 +241,34 @@ static void append_translations(char **text, const rf_node_model *model, bool wi
                 append_forwards(text, guest, family, write_translation);
 }
 
+/* Inside, the node's name and the public hostnames resolve to the gateway's address, so that forwards too. Its own
+ * services for the guests stay. Every cluster member has that address, and translates for its own guests. */
+static void append_gateway(char **text, const rf_node_model *model)
+{
+    rf_autofree char *gateway = rf_subnet_node(&model->subnet);
+    rf_append(text, "        ip daddr %s meta l4proto { tcp, udp } th dport != { 53, 67 } goto public_shared\n",
+              gateway);
+}
+
 /* The node's addresses may come by DHCP, so those that forward no ports are listed instead. The reverse path check
  * refuses a source from inside that arrives on the uplink. */
 static void append_dnat(char **text, const rf_node_model *model)
 {
     rf_autofree char *networks = inside(model), *network6 = rf_guest_network6(model);
-    rf_autofree char *links = rf_links_networks(model->profile);
+    rf_autofree char *links = rf_links_networks(model);
     rf_autofree char *own = own_addresses(model, RF_IPV4), *own6 = own_addresses(model, RF_IPV6);
-    rf_append(text, "\n    chain public {\n");
+    rf_append(text, "\n    chain public_shared {\n");
+    append_translations(text, model, false);
+    rf_append(text, "    }\n\n    chain public {\n");
     append_translations(text, model, true);
+    append_gateway(text, model);
     rf_append(text,
               "        ip daddr { 127.0.0.0/8, %s%s%s%s%s } accept\n"
               "        ip6 daddr { ::1, fe80::/10, %s%s%s } accept\n",
               networks, links ? ", " : "", links ?: "", own ? ", " : "", own ?: "", network6, own6 ? ", " : "",
               own6 ?: "");
-    append_translations(text, model, false);
-    rf_append(text, "    }\n\n"
+    rf_append(text, "        goto public_shared\n"
+                    "    }\n\n"
                     "    chain public_in {\n"
                     "        type nat hook prerouting priority dstnat; policy accept;\n"
                     "        fib daddr type local fib saddr . iif oif exists goto public\n"

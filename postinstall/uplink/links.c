@@ -10,6 +10,7 @@
 
 #define WRITTEN "# Written by Richtfest from network.links.\n"
 #define VLAN_PREFIX "rfs-"
+#define DESCRIBED "; link " /* in the uplink's settings, before a link's name and address */
 
 enum { ETHERNET_MTU = 1500 };
 
@@ -73,7 +74,7 @@ static void add_vlan(char **texts, const struct rf_storage_link *link)
 
 static void describe(char **settings, const struct rf_storage_link *link)
 {
-    rf_append(settings, "; link %s %s", link->name, link->address);
+    rf_append(settings, DESCRIBED "%s %s", link->name, link->address);
     if (link->mac)
         rf_append(settings, " on %s", link->mac);
     if (link->vlan)
@@ -131,18 +132,35 @@ int rf_links_check_nics(const rf_node_model *model, const struct rf_uplink_files
     return 0;
 }
 
-char *rf_links_networks(const rf_profile *profile)
+static void add_network(json_t *networks, const char *address)
 {
-    char *list = NULL;
-    for (size_t i = 0; i < profile->network.links_count; i++) {
-        struct rf_prefix prefix;
-        if (!rf_prefix_parse(profile->network.links[i].address, &prefix))
+    struct rf_prefix prefix;
+    if (!rf_prefix_parse(address, &prefix))
+        return;
+    rf_autofree char *first = rf_subnet_address(&(struct rf_subnet){prefix.address & prefix.mask, prefix.length}, 0);
+    rf_autofree char *network = rf_format("%s/%u", first, prefix.length);
+    for (size_t i = json_array_size(networks); i-- > 0;) { /* nft refuses overlapping networks */
+        struct rf_prefix other;
+        const char *text = json_string_value(json_array_get(networks, i));
+        if (!rf_ip_overlap(network, text) || !rf_prefix_parse(text, &other))
             continue;
-        rf_autofree char *first =
-            rf_subnet_address(&(struct rf_subnet){prefix.address & prefix.mask, prefix.length}, 0);
-        rf_append(&list, "%s%s/%u", list ? ", " : "", first, prefix.length);
+        if (other.length <= prefix.length)
+            return;
+        json_array_remove(networks, i);
     }
-    return list;
+    json_array_append_new(networks, json_string(network));
+}
+
+char *rf_links_networks(const rf_node_model *model)
+{
+    rf_autojson json_t *networks = json_array();
+    char address[sizeof("255.255.255.255/32")];
+    for (size_t i = 0; i < model->profile->network.links_count; i++)
+        add_network(networks, model->profile->network.links[i].address);
+    for (const char *at = model->uplink_settings; at && (at = strstr(at, DESCRIBED)); at++)
+        if (sscanf(at, DESCRIBED "%*s %18[0-9./]", address) == 1)
+            add_network(networks, address);
+    return rf_json_join(networks, ", ");
 }
 
 json_t *rf_links_json(const rf_profile *profile)

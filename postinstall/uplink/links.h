@@ -18,8 +18,9 @@ bool rf_links_keep_vlan(const struct rf_uplink_files *old, const struct rf_uplin
 /* RF_BAD_MACHINE if a NIC that `current` does not use yet is missing. */
 int rf_links_check_nics(const rf_node_model *model, const struct rf_uplink_files *current, rf_error **err);
 
-/* "192.168.40.0/24, …"; NULL without links. Pure; the caller frees it. */
-char *rf_links_networks(const rf_profile *profile);
+/* "192.168.40.0/24, …" for the firewall, or NULL: the profile's links, and those in effect, which stay if a change is
+ * rolled back. Pure; the caller frees it. */
+char *rf_links_networks(const rf_node_model *model);
 
 /* [{"name", "address", "vlan", "mtu", "mac"}, …], which the caller owns. Pure. */
 json_t *rf_links_json(const rf_profile *profile);

@@ -116,12 +116,19 @@ const char *rf_public_address(const rf_profile *profile, const struct rf_guest *
     return profile->backup.read_only ? NULL : family == RF_IPV4 ? guest->public.address : guest->public.address6;
 }
 
+/* Their containers have no IPv6. Docker would relay such a client from a private address, which a mail server trusts. */
+static bool runs_containers(const struct rf_guest *guest)
+{
+    return rf_same(guest->recipe, "containers") || rf_same(guest->recipe, "swarm") ||
+           rf_same(guest->recipe, "kubernetes");
+}
+
 /* A guest with an address of its own never takes ports of the node's. The cluster's mesh carries only IPv4. */
 static unsigned families_of(const rf_profile *profile, const struct rf_guest *guest)
 {
     if (guest->public.address || guest->public.address6)
         return (guest->public.address ? RF_IPV4 : 0) | (guest->public.address6 ? RF_IPV6 : 0);
-    return RF_IPV4 | (guest->ipv6 && !profile->cluster.id ? RF_IPV6 : 0);
+    return RF_IPV4 | (guest->ipv6 && !profile->cluster.id && !runs_containers(guest) ? RF_IPV6 : 0);
 }
 
 unsigned rf_public_families(const rf_profile *profile, const struct rf_guest *guest)
@@ -259,6 +266,19 @@ static void check_address(const struct rf_rule_run *run, size_t index, const cha
         rf_rule_report(run, key, "network.uplink.%s is `none`, so this address cannot be reached", name);
 }
 
+static bool name_is_taken(const rf_profile *profile, const struct rf_guest *guest)
+{
+    const char *name = guest->public.dns_name;
+    const bool own = has_own_address(guest);
+    bool taken = own && (strcasecmp(name, profile->node.hostname ?: "") == 0 ||
+                         strcasecmp(name, profile->access.vpn.endpoint ?: "") == 0);
+    for (const struct rf_guest *other = profile->guests; other < profile->guests + profile->guests_count; other++)
+        taken |=
+            (own && strcasecmp(name, rf_json_field(other->settings, "host")) == 0) ||
+            (other < guest && (own || has_own_address(other)) && strcasecmp(name, other->public.dns_name ?: "") == 0);
+    return taken;
+}
+
 static void check_guest(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_guest *guest = &run->profile->guests[index];
@@ -269,13 +289,15 @@ static void check_guest(const struct rf_rule_run *run, size_t index)
         check_address(run, index, "address", public->address);
     if (public->address6 && run->profile->cluster.id)
         rf_rule_report(run, six, "a cluster forwards only IPv4 to its guests; remove this key");
+    else if (public->address6 && runs_containers(guest))
+        rf_rule_report(run, six, "the containers of the recipe %s have no IPv6; remove this key", guest->recipe);
     else if (public->address6 && !guest->ipv6)
         rf_rule_report(run, six, "the guest has no IPv6; add `ipv6: true` to it");
     else if (public->address6)
         check_address(run, index, "address6", public->address6);
-    if (has_own_address(guest) && public->dns_name &&
-        strcasecmp(public->dns_name, rf_json_field(guest->settings, "host")) == 0)
-        rf_rule_report(run, name, "`settings.host` must point to the node; give the guest's address another name");
+    if (public->dns_name && name_is_taken(run->profile, guest))
+        rf_rule_report(run, name, "%s must point to another address, the node's or a guest's; choose another name",
+                       public->dns_name);
     check_sources(run, key, &public->from);
     for (size_t i = 0; i < public->ports_count; i++)
         check_port(run, index, i);

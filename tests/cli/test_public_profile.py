@@ -49,9 +49,12 @@ def test_the_usual_forms_are_valid():
     ({"address": "203.0.113.10"}, "the node's own address"), ({"address": "203.0.113.1"}, "gateway"),
     ({"address": "203.0.113.11"}, "extra_addresses"), ({"address": "203.0.113.26"}, "belongs to guests[1]"),
     ({"address": "10.20.0.77"}, "network.guests.subnet"), ({"address": f"{OWN}/32"}, f'"{OWN}"'),
+    ({"address": OWN, "dns_name": "Wiki.kunde.example"}, "must point to another address"),
+    ({"dns_name": "b.kunde.example"}, "must point to another address"),
     ({"address": OWN6}, "belongs in `address6`"), ({"address6": OWN6}, "add `ipv6: true`")])
 def test_a_public_section_is_refused(public, message):
-    others = [guest("a", ports=["tcp/8443"]), guest("b", address="203.0.113.26")]
+    others = [guest("a", ports=["tcp/8443"]) | {"settings": {"host": "wiki.kunde.example"}},
+              guest("b", address="203.0.113.26", dns_name="b.kunde.example")]
     assert_refused("guests[2].public", message, access=VPN, network={"uplink": UPLINK},
                    guests=[*others, guest(**public)])
 
@@ -62,6 +65,8 @@ def test_what_depends_on_the_node_or_the_recipe():
     assert_refused("guests[0].public.address6", "only IPv4", node=node, cluster=CLUSTER,
                    guests=[guest(ipv6=True, address6=OWN6)])
     assert_refused("guests[0].public", "cluster SSH", node=node, cluster=CLUSTER, guests=[guest(ports=["tcp/7022"])])
+    assert_refused("guests[0].public.address6", "have no IPv6", guests=[guest("k1", "kubernetes", True, address6=OWN6)])
+    assert_refused("guests[0].public", "the Kubernetes API", guests=[guest("k1", "kubernetes", ports=["tcp/6443"])])
     controller = guest("dc1", "active-directory", ports=["udp/53"]) | {"settings": {"realm": "AD.KUNDE.EXAMPLE"}}
     assert_refused("guests[0].public", "the domain's DNS", guests=[controller])
 
@@ -94,7 +99,8 @@ def written(tmp_path, **sections):
 
 @pytest.mark.parametrize("word, risk", [
     ("public.ports+=tcp/26", True), ("public.from+=198.51.100.8", True), ("public.from=", True),
-    ("public.ports[1].from=", True), ("public.ports[1].to=23", True), ("public.ports-=tcp/25", False),
+    ("public.ports[tcp/2222].from=", True), ("public.ports[25/tcp].from=198.51.100.6", False),
+    ("public.ports-=2222/tcp", False), ("public.ports[1].to=23", True), ("public.ports-=tcp/25", False),
     ("public.from-=198.51.100.7", False), ("public.dns_name=mail.example.com", False)])
 def test_an_edit_that_opens_more_is_a_risk(tmp_path, word, risk):
     ports = ["tcp/25", {"port": "tcp/2222", "to": 22, "from": ["198.51.100.9"]}]

@@ -27,6 +27,7 @@ DEBIAN_FRONTEND=noninteractive dpkg -i *.deb
 postconf -e inet_protocols=all myhostname={NAME} mydestination={NAME} smtp_dns_support_level=disabled
 systemctl restart postfix
 """
+FAILING_RELOAD = '#!/bin/sh\n[ "$1" != reload-or-restart ] && exec /usr/bin/systemctl "$@"\n'
 
 
 def install_postfix(node, provider, folder):
@@ -100,6 +101,8 @@ def serve_mail(node, provider, program, folder):
         assert MAIL in node.problems()["public"]
         node.check_now()
         assert "public" not in node.problems()
+        assert "the node's own address" in node.finish("guest", "set", "mail", f"public.address={ADDRESS}", "--yes")[1]
+        node.succeed("guest", "clone", "mail", "second", "--dry-run")
         revoke_a_source(node)
         assert_no_trial_answers(node)
     finally:
@@ -119,7 +122,13 @@ def limit_the_crm(node, laptop):
                                         f"{host}:443:{ADDRESS}"], text=True)
 
     usual = status_for(OUTSIDE)
-    node.succeed("guest", "set", "crm", f"public.from=[{OFFICE}, vpn]", "--yes")
+    # The first run ends before Caddy has the new file.
+    node.path("/usr/local/sbin/systemctl").write_text(FAILING_RELOAD)
+    node.path("/usr/local/sbin/systemctl").chmod(0o755)
+    failed = node.finish("guest", "set", "crm", f"public.from=[{OFFICE}, vpn]", "--yes")[0]
+    node.path("/usr/local/sbin/systemctl").unlink()
+    assert failed and not node.status()["network"]["exposed_applied"]
+    node.succeed("apply", "--node")
     assert (status_for(OUTSIDE), status_for(OFFICE), laptop.ask(*curl)[1]) == ("403", usual, usual) != ("403",) * 3
     assert next(guest for guest in node.json("status")["guests"]["guests"] if guest["name"] == "crm")["healthy"]
     node.succeed("guest", "set", "crm", "public=", "--yes", "--accept-risks")

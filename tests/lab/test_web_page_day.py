@@ -178,6 +178,26 @@ def test_hardware_ports_and_backups_are_edited(opened):
     assert "open" not in guest
 
 
+def test_public_ports_are_edited_and_listed(opened):
+    node, page = opened
+    sftp = "{port: tcp/2222, to: 22, from: [198.51.100.7]}"
+    page.click("box")
+    page.open("Edit")
+    page.fill({"public.ports": f"tcp/25, {sftp}", "public.dns_name": "box.test.example"})
+    page.click("Show plan")
+    apply(node, page, "Access becomes wider.", risky=True)
+    page.expect("body", "tcp/2222 → 22")
+    page.click("Access")
+    page.expect("#exposed", "198.51.100.7")
+    page.expect("#dns", "box.test.example")
+    page.picture("exposed")
+    page.click("box")
+    page.open("Edit")
+    assert page.element("dialog [name='public.ports']").get_attribute("value") == f"tcp/25, {sftp}"
+    submit(node, page, {"public.ports": "", "public.dns_name": ""}, "tcp/25")
+    assert "public" not in values(node)["guests"][0]
+
+
 def test_power_and_changes_by_hand(opened):
     node, page = opened
     page.open("Reboot")

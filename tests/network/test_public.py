@@ -86,6 +86,13 @@ def test_guests_and_peers_reach_the_public_address_but_not_the_private_one(serve
     assert server.answering([*calls, *((client, server.address6("crm"), 25) for client in ("client", "shop"))]) == []
 
 
+def test_the_nodes_ports_also_work_at_the_address_that_its_names_have_inside(server):
+    for client in ("dc1", "shop"):
+        assert server.call(client, NODE, 8443) == "shop:8443 sees 192.0.0.8"
+    assert server.call("peer", NODE, 2222) == f"shop:22 sees {PEER}"
+    assert server.answering([("dc1", NODE, 2222), ("dc1", NODE, 25)]) == []
+
+
 def test_a_guest_has_only_its_own_ipv6_address(server):
     victim = server.address6("crm")
     server.sh("shop", f"ip address add {victim} dev eth0 preferred_lft 0")
@@ -144,6 +151,32 @@ def test_udp_flows_follow_a_change(server, changed):
     assert server.call("client", PBX, 5060, source=VENDOR, udp=5062) == f"dc1:5060 sees {VENDOR}:5062"
 
 
+def test_a_new_udp_port_revives_no_revoked_flow(server, changed):
+    with server.connect("client", PBX, 5060, source=VENDOR, udp=5064)[0] as revoked:
+        changed["ts1"]["public"]["ports"][0]["from"] = [CLIENT]
+        server.apply(changed)
+        changed["shop"]["public"]["ports"].append("udp/9999")
+        server.apply(changed)
+        (guests_end,) = [end for end, name in server.server.names.items()
+                         if name == "ts1" and end.getsockname()[1] == 5060]
+        guests_end.sendto(b"secret", (f"::ffff:{VENDOR}", 5064))
+        revoked.settimeout(public.SILENCE_SECONDS)
+        with pytest.raises(TimeoutError):
+            revoked.recv(9)
+
+
+def test_a_link_stays_closed_while_it_is_in_effect(server, changed):
+    """As after a change of the profile that the uplink has rolled back."""
+    settings = server.root("node") / "etc/richtfest/uplink-settings"
+    settings.parent.mkdir(exist_ok=True)
+    settings.write_text(f"DHCP; link san {LINK}/24, VLAN 40")
+    for address in ("192.168.50.11/24", "192.168.40.11/26", "192.168.40.11/22"):
+        links = {"links": [{"name": "san", "vlan": 40, "address": address}]}
+        server.load_rules("node", public.profile(changed, network=links))
+        assert server.answering([("dc1", NAS, 2049), ("nas", LINK, 22)]) == []
+    settings.unlink()
+
+
 def test_a_rehearsal_node_claims_no_address(server, changed):
     server.apply(changed, backup={"repository": "/mnt/backup", "read_only": True})
     assert MAIL not in server.sh("node", "ip address") and MAIL6 not in server.sh("node", "ip -6 neighbour show proxy")
@@ -180,6 +213,7 @@ def assert_public(pair, front):
     assert pair.call("client", ENDPOINTS[front], 2222) == f"shop:22 sees {CLIENT}"
     for client in ("crm", "shop", "ts1", "n1", "n2"):
         assert pair.call(client, MAIL, 25) == f"crm:25 sees {MAIL}", client
+        assert pair.call(client, NODE, 2222).startswith("shop:22 sees 10.22.0."), client
         assert pair.call(client, ENDPOINTS[front], 2222) == f"shop:22 sees {ENDPOINTS[front]}", client
     assert pair.answering([("client", MAIL, 22), ("shop", GUESTS["crm"], 25), ("crm", GUESTS["ts1"], 3389),
                            *(("crm", endpoint, 22) for endpoint in ENDPOINTS.values())]) == []
@@ -198,10 +232,16 @@ def test_connections_survive_moves_to_the_front_and_away(pair):
 
 def test_the_address_follows_the_front_and_no_mail_leaves_without_one(pair):
     assert pair.call("crm", CLIENT, 5060, udp=5062)
+    former = pair.connect("client", MAIL, 25)[0]
+    (guests_end,) = [end for end in pair.server.clients if end.getpeername()[1] == former.getsockname()[1]]
     pair.release_front("n1")
     assert MAIL not in pair.sh("n1", "ip address") and pair.answering([("crm", CLIENT, 25)]) == []
     assert pair.call("ts1", CLIENT, 25) == f"client:25 sees {ENDPOINTS['n1']}"
     pair.take_front("n2")
+    guests_end.sendall(b"secret")
+    former.settimeout(public.SILENCE_SECONDS)
+    with pytest.raises(TimeoutError):  # or it would go on as an outgoing connection, whatever `from` says
+        former.recv(9)
     assert_public(pair, "n2")
     pair.move("crm")
     assert_public(pair, "n2")

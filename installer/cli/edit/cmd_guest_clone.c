@@ -76,8 +76,14 @@ static int check(struct rf_call *call)
 /* The copy leaves out what only one guest may have, and starts without HA or replication. */
 static int make_entry(struct rf_call *call, const rf_profile *profile, struct rf_edits *edits, rf_error **err)
 {
-    static const char *const omitted[] = {"address",   "mac",  "lan.address", "lan.gateway",   "lan.router",   "ha",
-                                          "replicate", "node", "state",       "settings.uuid", "settings.host"};
+    static const char *const omitted[] = {"address",        "mac",
+                                          "lan.address",    "lan.gateway",
+                                          "lan.router",     "ha",
+                                          "replicate",      "node",
+                                          "state",          "settings.uuid",
+                                          "settings.host",  "public.ports",
+                                          "public.address", "public.address6",
+                                          "public.dns_name"};
     const char *name = call->words[1];
     if (rf_profile_guest(profile, name))
         return 0;

@@ -62,6 +62,22 @@ static void who_left_the_profile_is_locked(void **state)
     fixture_close(&fixture);
 }
 
+static void the_last_guests_public_ports_are_withdrawn(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    rf_autojson json_t *facts = json_pack("{s:{s:[s]}}", "public", "guests", "10.20.0.10");
+    rf_autofree char *text =
+        rf_format("%.*s", (int)(strstr(fixture_company, "\nguests:") + 1 - fixture_company), fixture_company);
+    fixture_open_with(&fixture, text, facts, rf_runner_dry());
+    rf_autoplan rf_plan *plan = rf_plan_new();
+    rf_node_plan_add(fixture.model, facts, plan);
+    rf_autofree char *steps = rf_plan_text(plan);
+    assert_int_equal(fixture.model->guests_count, 0);
+    assert_true(strstr(steps, "Isolate the guests") && strstr(steps, "Withdraw the guests' public addresses"));
+    fixture_close(&fixture);
+}
+
 static void a_locked_admin_does_not_count_as_one_who_stays(void **state)
 {
     (void)state;
@@ -329,6 +345,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_node_needs_everything),
         cmocka_unit_test(who_left_the_profile_is_locked),
+        cmocka_unit_test(the_last_guests_public_ports_are_withdrawn),
         cmocka_unit_test(a_locked_admin_does_not_count_as_one_who_stays),
         cmocka_unit_test(bridges_come_before_their_guests),
         cmocka_unit_test(a_wrong_address_stops_no_other_guest),

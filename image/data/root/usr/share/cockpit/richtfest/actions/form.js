@@ -10,7 +10,8 @@ import { reviewEdit } from "./apply.js";
 import { fileInput, openDialog } from "./dialog.js";
 
 /**
- * `key` is relative to what the command edits. `type` is that of the schema or of a recipe's setting.
+ * `key` is relative to what the command edits. `type` is that of the schema or of a recipe's setting; or
+ * `entries`, the inside of a YAML list.
  * @typedef {{key: string, label: string, type: string, value?: any, choices?: string[], placeholder?: string,
  *            help?: string, required?: boolean, files?: {value: File[]}, error?: string}} Field
  * @typedef {{title?: string, fields: Field[], folded?: boolean}} Section
@@ -29,10 +30,21 @@ export const asList = value => value === undefined || value === null ? [] : [val
 /** @param {any} values @param {string} key */
 export const valueAt = (values, key) => key.split(".").reduce((value, part) => value?.[part], values);
 
+/**
+ * A value as YAML on one line.
+ * @param {any} value @returns {string}
+ */
+const flow = value => Array.isArray(value) ? `[${value.map(flow).join(", ")}]`
+    : typeof value === "object" && value
+        ? `{${Object.entries(value).map(([key, inner]) => `${key}: ${flow(inner)}`).join(", ")}}`
+        : flowText(String(value));
+
 /** @param {Field} field */
 function initialText({ type, value }) {
     if (value === undefined || value === null)
         return "";
+    if (type === "entries")
+        return asList(value).map(flow).join(", ");
     if (LISTS.includes(type) || type === "lines")
         return asList(value).join(type === "lines" ? "\n" : ", ");
     if (BOOLEANS.includes(type))
@@ -55,6 +67,8 @@ export const flowText = text => /^\w[\w./-]*$/.test(text) ? text : JSON.stringif
  */
 export function written({ type }, text) {
     const entries = text.split(type === "lines" ? "\n" : ",").map(entry => entry.trim()).filter(Boolean);
+    if (type === "entries")
+        return entries.length ? `[${text.trim()}]` : "";
     if (LISTS.includes(type) || type === "lines")
         return entries.length ? `[${entries.map(flowText)}]` : "";
     return STRUCTURES.includes(type) ? text.trim() : literal(LONG_TEXTS.includes(type) ? text : text.trim());

@@ -57,15 +57,12 @@ function networkSection(profile, guest, recipe) {
     ] };
 }
 
-/**
- * A list with mappings is edited as JSON, and any other as text with commas.
- * @param {StoredProfile} profile @param {any} guest @returns {Section}
- */
+/** @param {StoredProfile} profile @param {any} guest @returns {Section} */
 function publicSection(profile, guest) {
-    const field = schemaField(profile, "guests[].", guest), ports = asList(guest.public?.ports);
-    const type = ports.every(port => typeof port === "string") ? "texts" : "values";
+    const field = schemaField(profile, "guests[].", guest);
+    const help = _("For example: $0", "tcp/25, {port: tcp/2222, to: 22, from: [198.51.100.7]}");
     return { title: _("Internet"), folded: true, fields: [
-        field("public.ports", _("Public ports"), { type, help: _("For example: $0", "tcp/25, udp/10000-20000") }),
+        field("public.ports", _("Public ports"), { type: "entries", help }),
         field("public.from", _("Allowed sources"), { placeholder: _("Everywhere"),
                                                      help: _("For its public hostname and ports") }),
         field("public.address", _("Own IPv4 address")), field("ipv6", "IPv6"),
