@@ -4,6 +4,7 @@
 import concurrent.futures
 import contextlib
 import hashlib
+import json
 import socket
 import tarfile
 import threading
@@ -13,8 +14,7 @@ import pytest
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients.laptop import Laptop
 from richtfest_lab.inputs.conda_copies import CondaCopies
-from richtfest_lab.network.registry import registry
-from richtfest_lab.nodes.container_node import ADDRESS, in_network
+from richtfest_lab.nodes.container_node import ADDRESS, STATE, in_network
 from richtfest_lab.nodes.kubernetes_node import GUEST, GUEST_ADDRESS, SECONDS, application, running_cluster
 
 pytestmark = pytest.mark.long
@@ -30,13 +30,7 @@ REFUSED = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: wrong}, datta
 
 @pytest.fixture(scope="module")
 def cluster(program):
-    """The registry exists only while the application is first deployed: not at the first boot, and not later."""
-    for made in running_cluster("kubernetes", program, CondaCopies()):
-        made.apply({})
-        with registry(made.node):
-            made.node.virsh("domtime", GUEST, "--now")  # or the registry's certificate would be from its future
-            made.apply(application("v1", REMOVED))
-        yield made
+    yield from running_cluster("kubernetes", program, CondaCopies(), application("v1", REMOVED))
 
 
 @pytest.fixture(scope="module")
@@ -131,13 +125,25 @@ def test_the_data_survives_a_reboot_which_renews_expiring_certificates(cluster):
     assert cluster.run("cat", "/proc/sys/kernel/random/boot_id") != boot and not expires_within_a_week()
 
 
-def test_a_restore_brings_back_the_volume_and_the_objects(cluster, kubectl):
+@pytest.fixture(scope="module")
+def ruined(cluster, kubectl):
+    """After its backup. The guest is off, so that the restore test does not share the host's processors with it."""
     cluster.node.run("richtfest", "backup", "login", input="")
     cluster.richtfest("backup", "run", GUEST)
     write(kubectl, "ruined")
     assert cluster.page("/data/note") == "ruined"
     kubectl("delete", "service", "web")
     cluster.richtfest("guest", "shutdown", GUEST)
+
+
+def test_the_restore_test_passes(cluster, ruined):
+    cluster.richtfest("backup", "test", GUEST)
+    record = json.loads(cluster.node.path(f"{STATE}/backup/jobs/backup-test.{GUEST}.json").read_text())
+    assert {"Kubernetes node", "cluster DNS", "volumes", "workloads", "web application"} <= set(
+        record["success"]["probes"])
+
+
+def test_a_restore_brings_back_the_volume_and_the_objects(cluster, ruined):
     cluster.richtfest("backup", "restore", GUEST)
     cluster.richtfest("apply", "--node")
     assert cluster.page("/data/note") == TEXT
@@ -154,12 +160,3 @@ def test_a_revoked_kubeconfig_is_refused(cluster, kubectl):
     kubectl("get", "nodes")
     cluster.run("richtfest-kubeconfig", "--revoke", "anna")
     wait_for(lambda: "Unauthorized" in kubectl("get", "nodes", check=False), "the token cache to expire", pause=5)
-
-
-def test_the_restore_test_passes(cluster):
-    """The guest is off, because two emulated clusters would share the host's processors."""
-    cluster.richtfest("guest", "shutdown", GUEST)
-    cluster.richtfest("backup", "test", GUEST)
-    jobs = {job["id"]: job for job in cluster.node.json("status", "--recorded")["backup"]["jobs"]}
-    assert {"Kubernetes node", "cluster DNS", "volumes", "workloads", "web application"} <= set(
-        jobs[f"backup-test/{GUEST}"]["success"]["probes"])

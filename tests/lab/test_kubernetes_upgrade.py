@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Kubernetes guest in QEMU gets its application at the first boot, and goes from 1.33 to 1.34 by `guest upgrade`."""
+"""A Kubernetes guest in QEMU goes from 1.33 to 1.34 by `guest upgrade`."""
 
 import pytest
 
 from richtfest_lab.inputs.conda_copies import KUBERNETES, CondaCopies
 from richtfest_lab.network.httpd import Server
-from richtfest_lab.network.registry import registry
 from richtfest_lab.nodes.container_node import CLIENTS, NO_APT_SOURCES, in_network
 from richtfest_lab.nodes.kubernetes_node import GUEST, application, running_cluster
 
@@ -15,17 +14,12 @@ FORMER = "1.33.4"
 
 @pytest.fixture(scope="module")
 def cluster(program):
-    for made in running_cluster("kubernetes-upgrade", program, CondaCopies(FORMER)):
-        made.node.apply("guests: [{name: waits, recipe: custom, settings: {health: running}}]\n"
-                        "network: {guests: {subnet: 10.20.0.0/24}}\n")  # creates the registry's CA
-        with registry(made.node):
-            made.apply(application("v1"))
-        made.run(*NO_APT_SOURCES)
-        yield made
+    yield from running_cluster("kubernetes-upgrade", program, CondaCopies(FORMER), application("v1"))
 
 
 def test_the_next_minor_release_keeps_the_application_and_its_data(cluster):
     copies = CondaCopies()
+    cluster.run(*NO_APT_SOURCES)
     cluster.run("sh", "-c", "cd /srv/kubernetes/volumes/default_data_* && echo kept >note && chmod 644 note")
     with in_network(cluster.node.world):
         publisher = Server(8080, address=CLIENTS[0])

@@ -75,6 +75,8 @@ class Laptop:
 
     def _resolver(self):
         """ip-netns(8): this file is the namespace's /etc/resolv.conf."""
+        if "DNS" not in self.said:  # the node has no domain
+            return
         names = self.said["DNS"].split(", ")
         os.makedirs(f"/etc/netns/{self.network}", exist_ok=True)
         with open(f"/etc/netns/{self.network}/resolv.conf", "w", encoding="ascii") as file:

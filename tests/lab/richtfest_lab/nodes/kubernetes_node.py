@@ -12,7 +12,7 @@ from richtfest_lab.clients import web
 from richtfest_lab.errors import LabError
 from richtfest_lab.inputs.conda_copies import CondaCopies
 from richtfest_lab.native.bench import NAME_SERVER, QEMU, add_images
-from richtfest_lab.network.registry import IMAGE
+from richtfest_lab.network.registry import IMAGE, registry
 from richtfest_lab.network.relay import relay
 from richtfest_lab.network.wireguard import use_wireguard_go
 from richtfest_lab.nodes.container_node import ADDRESS, STATE, ContainerNode, running_node
@@ -90,11 +90,11 @@ class Cluster:
         assert status == code, output
         return output
 
-    def apply(self, settings: dict[str, Any] | None, code: int = 0) -> str:
-        """Without settings, the node has no guest. It gets one core, because -icount emulates all in one thread."""
+    def apply(self, settings: dict[str, Any], code: int = 0) -> str:
+        """The guest gets one core, because -icount emulates all in one thread."""
         guest = {"name": GUEST, "recipe": "kubernetes", "cores": 1, "memory": "2 GB", "disk": "12 GB",
                  "address": GUEST_ADDRESS, "settings": settings}
-        self.node.configure(NODE + ("" if settings is None else f"guests: {json.dumps([guest])}\n"))
+        self.node.configure(f"{NODE}guests: {json.dumps([guest])}\n")
         return self.richtfest("apply", "--node", code=code)
 
     def run(self, *argv: str) -> str:
@@ -102,8 +102,8 @@ class Cluster:
 
     def failing(self) -> dict[str, str]:
         """The words of the probes that do not pass."""
-        found = json.loads(self.node.run("sh", "-c", "richtfest status --json 2>/dev/null", check=False).stdout)
-        (guest,) = found["guests"]["guests"]
+        found = self.node.spawn("sh", "-c", "richtfest status --json 2>/dev/null").communicate(timeout=SECONDS)[0]
+        (guest,) = (one for one in json.loads(found)["guests"]["guests"] if one["name"] == GUEST)
         return {probe["probe"]: probe["words"] for probe in guest["probes"] if probe["state"] != "ok"}
 
     def wait_healthy(self) -> None:
@@ -117,8 +117,8 @@ class Cluster:
         return "no answer"
 
 
-def running_cluster(name: str, program: str, copies: CondaCopies) -> Iterator[Cluster]:
-    """The body of a fixture. The guest does not exist yet."""
+def running_cluster(name: str, program: str, copies: CondaCopies, settings: dict[str, Any]) -> Iterator[Cluster]:
+    """The body of a fixture. The node reaches no registry but that of the application, and only at the first boot."""
     def prepare(node: ContainerNode) -> None:
         use_wireguard_go(node)
         node.install(f"{node.lower}{QEMU}", f"{QEMU}.real")
@@ -130,5 +130,9 @@ def running_cluster(name: str, program: str, copies: CondaCopies) -> Iterator[Cl
 
     for node in running_node(os.path.join(LOGS, name), program, prepare):
         ip("-n", node.world, "link", "set", "lo", "up")
+        node.apply(NODE + "guests: [{name: waits, recipe: custom, settings: {health: running}}]\n")  # creates the CA
         with relay(node.world, ADDRESS, 443) as https:
-            yield Cluster(node, https)
+            cluster = Cluster(node, https)
+            with registry(node):
+                cluster.apply(settings)
+            yield cluster
