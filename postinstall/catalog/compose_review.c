@@ -334,7 +334,7 @@ json_t *rf_compose_review(const json_t *settings, const char *address)
         review_text(&review, key, supplied(&review, key));
     }
     review_read_only_mounts(&review);
-    if (!review.published)
+    if (!review.published && json_object_get(settings, "host"))
         report(&review, "port %lld is %s; correct `ports` or `port`", rf_json_integer(settings, "port", 0),
                review.loopback ? "published only on 127.0.0.1, which the node cannot reach" : "not published");
     json_object_foreach(messages, key, ignored)

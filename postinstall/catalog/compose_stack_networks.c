@@ -12,7 +12,8 @@ struct ports {
     struct rf_stack *stack;
     json_t *publishers; /* {service, routed} of each "PORT/PROTOCOL" */
     unsigned count;
-    bool served; /* the setting `port` is published, or may be */
+    json_int_t proxied; /* the setting `port`, or 0 without `host` */
+    bool served;        /* that port is published, or may be */
 };
 
 static void use_network(struct rf_stack *stack, const char *service, const char *key)
@@ -89,10 +90,10 @@ static void publish(struct ports *ports, const char *name, long port, const char
     struct rf_stack *stack = ports->stack;
     const json_t *service = json_object_get(json_object_get(stack->file, "services"), name);
     rf_autofree char *key = rf_format("%ld/%s", port, *protocol ? protocol : "tcp");
-    rf_autofree char *wanted = rf_format("%lld/tcp", rf_json_integer(stack->settings, "port", 0));
+    rf_autofree char *wanted = rf_format("%lld/tcp", ports->proxied);
     const json_t *other = json_object_get(ports->publishers, key);
     ports->served |= strcasecmp(key, wanted) == 0;
-    if (!routed && strcasecmp(key, wanted) == 0 && !runs_on_manager(stack, service))
+    if (port && !routed && strcasecmp(key, wanted) == 0 && !runs_on_manager(stack, service))
         rf_stack_report(stack->warnings,
                         "the proxy reaches port %ld only while service %s runs on the manager; remove `mode: host`, or "
                         "add the constraint node.role == manager",
@@ -152,7 +153,8 @@ static bool read_long_port(struct ports *ports, const char *name, json_t *entry)
 void rf_stack_ports(struct rf_stack *stack)
 {
     rf_autojson json_t *publishers = json_object();
-    struct ports ports = {.stack = stack, .publishers = publishers};
+    const json_int_t port = json_object_get(stack->settings, "host") ? rf_json_integer(stack->settings, "port", 0) : 0;
+    struct ports ports = {.stack = stack, .publishers = publishers, .proxied = port};
     json_t *service, *entry;
     const char *name;
     size_t i;
@@ -169,7 +171,6 @@ void rf_stack_ports(struct rf_stack *stack)
                                 i);
         }
     }
-    const json_int_t port = rf_json_integer(stack->settings, "port", 0);
     if (port && !ports.served)
         rf_stack_report(
             stack->errors,

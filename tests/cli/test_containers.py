@@ -4,6 +4,7 @@
 import json
 import shutil
 import time
+import types
 
 import pytest
 import yaml
@@ -99,3 +100,34 @@ def test_the_upload_limit_can_be_raised(tmp_path):
                stdin=profile(upload_mib=4096))  # fmt: skip
     assert done.returncode == 0, done.stderr
     assert f"max_size {4 << 30}" in (tmp_path / "etc/richtfest/proxy/Caddyfile").read_text()
+
+
+@pytest.mark.parametrize(
+    ("broker", "probed", "jobs"),
+    [
+        ({"ports": [{}]}, True, ["broker", "init", "other"]),
+        ({"ports": [{}]}, False, ["init", "other"]),
+        ({"network_mode": "host"}, False, ["init", "other"]),
+        ({}, False, ["init"]),
+    ],
+)
+def test_without_http_a_server_must_not_end(broker, probed, jobs):
+    containers = load(RECIPES / "containers/files/usr/lib/richtfest/containers.py", "containers")
+    awaits = {"depends_on": {"init": {"condition": "service_completed_successfully"}}}
+    expected = containers.expectations({"services": {"broker": broker | awaits, "init": {}, "other": {}}}, probed)
+    assert [name for name, service in expected.items() if service["job"]] == jobs
+
+
+def test_without_a_host_the_guest_asks_for_no_http(monkeypatch):
+    provision = load(RECIPES / "containers/files/usr/lib/richtfest/containers-provision", "containers_provision")
+    config = {"services": {"broker": {"ports": [{"published": "1883"}]}}}
+    done = types.SimpleNamespace(stdout=json.dumps(config), stderr="")
+    monkeypatch.setattr(provision.containers, "compose", lambda *_: done)
+    description = {"address": "127.0.0.1", "settings": {"port": 80, "health_path": "/"}}
+    assert provision.resolve(description, {}) == config
+    found = iter([[], ["service broker has exited with status 1"]])  # it crashes soon after its start
+    monkeypatch.setattr(provision.containers, "problems", lambda timeout: next(found))
+    monkeypatch.setattr(provision.time, "sleep", lambda _: None)
+    monkeypatch.setattr(provision, "FIRST_START_SECONDS", -1)
+    with pytest.raises(SystemExit):
+        provision.await_first_start(description)

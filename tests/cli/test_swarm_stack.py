@@ -6,7 +6,7 @@ import string
 import subprocess
 
 import pytest
-from guest_scripts import guest, load  # noqa: F401
+from guest_scripts import TOP, guest, load  # noqa: F401
 from test_commands import run
 from test_swarm_rules import SCRIPTS, WORKER, manager, profile
 
@@ -197,3 +197,31 @@ def test_a_given_secret_cannot_change_a_translated_mount(described, variables):
     seed = described("command: [a], volumes: ['${DATA:-./data}:/data']")
     with pytest.raises(variables.swarm.Unusable, match="needs the value of DATA"):
         command_of(variables, seed, DATA="/srv/a")
+
+
+def checked(*members):
+    found = json.loads(run("check", "-", "--json", stdin=profile(*members)).stdout)
+    assert not found.get("errors")
+    return [entry["message"] for entry in found.get("warnings", []) if entry["key"].endswith("compose")]
+
+
+@pytest.mark.parametrize(("recipe", "probes"), [("swarm", 6), ("containers", 4)])
+def test_a_stack_without_http_needs_no_host(recipe, probes):
+    compose = "services: {a: {image: a, ports: ['1883:1883']}}"
+    broker = {"name": "app1", "recipe": recipe, "settings": {"compose": compose}}
+    assert checked(broker) == []
+    done = run("plan", "-", "--machine", TOP / "tests/machines/musterkunde-blank.json", "--json", stdin=profile(broker))
+    steps = {step["id"]: step["title"] for step in json.loads(done.stdout)}
+    assert f"({probes} probes)" in steps["health/app1"]
+
+
+@pytest.mark.parametrize(("state", "since", "ports", "problem"), [
+    ("running", "2999", [], "has just been started"), ("running", "2000", [{}], None),
+    ("complete", "2000", [{}], "has ended"), ("complete", "2999", [], None)])
+def test_without_http_a_service_must_stay_up(monkeypatch, state, since, ports, problem):
+    swarm = load(SCRIPTS / "swarm.py", "swarm")
+    task = {"DesiredState": "running", "Status": {"State": state, "Timestamp": f"{since}-01-01T00:00:00Z"}}
+    monkeypatch.setattr(swarm, "tasks", lambda _: [task])
+    spec = {"EndpointSpec": {"Ports": ports}, "Mode": {"Replicated": {}},
+            "TaskTemplate": {"RestartPolicy": {"Condition": "none"}}}
+    assert swarm.stability_problem("a", {"Spec": spec}) == (problem and f"service a {problem}")

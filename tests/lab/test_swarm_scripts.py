@@ -253,6 +253,20 @@ services:
     assert task["Resources"]["Limits"]["MemoryBytes"] == 64 << 20
 
 
+def with_services(top=None, **services):
+    idle = {"image": IMAGE, "command": "busybox sleep 999", "init": True,
+            "deploy": {"placement": {"constraints": ["node.role == manager"]}}}
+    return {"compose": json.dumps({"services": {name: idle | own for name, own in services.items()}} | (top or {}))}
+
+
+def test_a_stack_without_http_is_healthy_only_once_it_stays_up(swarm):
+    manager, _ = swarm
+    done = manager.configure(**described(with_services(broker={"ports": ["1883:1883"]})))
+    assert done.returncode == 0, done.stdout
+    wait_for(lambda: not manager.probe("services"), "the service", 60, 1)
+    assert manager.configure(**described(with_services(crash={"command": "busybox sleep 5"}))).returncode == 0
+    wait_for(lambda: manager.docker("ps", "--quiet", "--filter=name=app_crash"), "its task", 60, 0.2)
+    assert "service crash has" in (manager.probe("services") or "")
 def test_a_worker_creates_its_host_paths(swarm):
     service = {"image": IMAGE, "command": ["sh", "-c", "echo 1 >/d/x; exec busybox sleep 999"], "init": True,
                "volumes": ["./far:/d"], "deploy": {"placement": {"constraints": ["node.role == worker"]}}}

@@ -23,8 +23,7 @@ minimums: {cores: 1, memory: 1 GB, disk: 8 GB}
 settings:
   host:
     type: host
-    title: public hostname of the application
-    required: true
+    title: public hostname of the application; omit it if no service serves HTTP
   compose:
     type: compose
     title: text of the compose file
@@ -77,5 +76,5 @@ health:
     - {name: cloud-init, type: cloud_init}
     - {name: provisioned, type: exec, argv: [/usr/lib/richtfest/guest-health, provisioned, richtfest-containers-provision.service]}
     - {name: containers, type: exec, argv: [/usr/lib/richtfest/containers-health, services]}
-    - {name: web application, type: http, port_of: port, path_of: health_path, host: host, via: guest}
-    - {name: published, type: http, path_of: health_path, host: host, via: proxy}
+    - {name: web application, type: http, when: host, port_of: port, path_of: health_path, host: host, via: guest}
+    - {name: published, type: http, when: host, path_of: health_path, host: host, via: proxy}

@@ -13,8 +13,7 @@ minimums: {cores: 1, memory: 1 GB, disk: 8 GB}
 settings:
   host:
     type: host
-    title: public hostname of the application
-    required: true
+    title: public hostname of the application; omit it if no service serves HTTP
   compose:
     type: stack
     title: text of the compose file
@@ -75,5 +74,5 @@ health:
     - {name: member of the swarm, type: exec, role: worker, argv: [/usr/lib/richtfest/swarm-health, worker]}
     - {name: workers, type: exec, role: manager, argv: [/usr/lib/richtfest/swarm-health, workers]}
     - {name: services, type: exec, role: manager, argv: [/usr/lib/richtfest/swarm-health, services]}
-    - {name: web application, type: http, role: manager, port_of: port, path_of: health_path, host: host, via: guest}
-    - {name: published, type: http, role: manager, path_of: health_path, host: host, via: proxy}
+    - {name: web application, type: http, when: host, role: manager, port_of: port, path_of: health_path, host: host, via: guest}
+    - {name: published, type: http, when: host, role: manager, path_of: health_path, host: host, via: proxy}

@@ -88,8 +88,9 @@ def up(project: Json) -> None:
     compose(project, "up", "--detach", "--remove-orphans", "--pull=missing")
 
 
-def expectations(config: Json) -> Json:
-    """For each service of a resolved compose file: its number of containers, and whether it may end."""
+def expectations(config: Json, probed: bool) -> Json:
+    """For each service of a resolved compose file: its number of containers, and whether it may end.
+    `probed` is whether an HTTP probe would notice that the application has ended."""
     services = config["services"]
     jobs = {
         name
@@ -97,7 +98,11 @@ def expectations(config: Json) -> Json:
         for name, dependency in service.get("depends_on", {}).items()
         if dependency.get("condition") == "service_completed_successfully"
     }
-    jobs |= {name for name, service in services.items() if service.get("restart") not in ("always", "unless-stopped")}
+    servers = {name for name, each in services.items() if each.get("ports") or each.get("network_mode") == "host"}
+    lasting = {name for name, each in services.items() if each.get("restart") in ("always", "unless-stopped")}
+    if not probed:
+        lasting = lasting | servers or set(services)
+    jobs |= services.keys() - lasting
     return {
         name: {"replicas": service.get("scale", service.get("deploy", {}).get("replicas", 1)), "job": name in jobs}
         for name, service in services.items()

@@ -25,6 +25,7 @@ FAILED_UPDATES = {"rollback_started": "is being rolled back", "rollback_complete
                   "paused": "is paused", "rollback_paused": "could not be rolled back"}
 SHORT_SECRET = 8  # a shorter one also occurs inside other words
 CRASHES = 3  # of one replica within an hour; Swarm keeps five tasks of each
+STABLE_SECONDS = 10  # a crash loop also has moments in which the task runs
 
 Json = dict[str, Any]
 
@@ -164,17 +165,35 @@ def replica_problem(name: str, service: Json, deployed: int) -> str | None:
     return f"service {name} has {up} of {wanted} replicas{last_error(service)}"
 
 
-def service_problems() -> list[str]:
-    """One sentence for each service of the last deployment that is not in its expected state."""
+def ago(seconds: int) -> str:
+    """A time that compares with Docker's timestamps."""
+    return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - seconds))
+
+
+def stability_problem(name: str, service: Json) -> str | None:
+    """What an HTTP probe would notice: a task that crashes soon after its start, or a server that has ended."""
+    found = tasks(service)
+    running = list(filter(runs, found))
+    if any(task["Status"]["Timestamp"] > ago(STABLE_SECONDS) for task in running):
+        return f"service {name} has just been started{last_error(service)}"
+    if found and not running and is_job(service) and service["Spec"].get("EndpointSpec", {}).get("Ports"):
+        return f"service {name} has ended"
+    return None
+
+
+def service_problems(probed: bool = True) -> list[str]:
+    """One sentence for each service of the last deployment that is not in its expected state.
+    `probed` is whether an HTTP probe also checks the application."""
     present, deployed = services(), json.loads(guest.get(SERVICES) or "{}")
-    found = [update_problem(name, present[name]) or replica_problem(name, present[name], replicas) if name in present
+    found = [update_problem(name, present[name]) or replica_problem(name, present[name], replicas) or
+             (None if probed else stability_problem(name, present[name])) if name in present
              else f"service {name} does not exist" for name, replicas in deployed.items()]
     return [problem for problem in found if problem]
 
 
 def crash_loops() -> list[str]:
     """Between its crashes, such a service has all its replicas."""
-    since, found = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - 3600)), []
+    since, found = ago(3600), []
     for name, service in services().items():
         unwanted = ("failed",) if is_job(service) else ("failed", "complete")
         crashes = collections.Counter(
