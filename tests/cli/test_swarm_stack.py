@@ -215,6 +215,16 @@ def test_a_stack_without_http_needs_no_host(recipe, probes):
     assert f"({probes} probes)" in steps["health/app1"]
 
 
+@pytest.mark.parametrize(("state", "rollbacks"), [("new", 1), ("pending", 1), ("preparing", 0)])
+def test_an_update_whose_task_is_not_assigned_is_rolled_back(monkeypatch, state, rollbacks):
+    stack, calls = load(SCRIPTS / "stack.py", "stack"), []
+    task = {"ID": "t", "DesiredState": "running", "Status": {"State": state}}
+    monkeypatch.setattr(stack.swarm, "tasks", lambda _: [task])
+    monkeypatch.setattr(stack.swarm, "docker", lambda *words, variables: calls.append(words))
+    stack.roll_back_unschedulable({"web": {"ID": "s", "UpdateStatus": {"State": "updating"}}}, {"t": float("-inf")})
+    assert calls == [("service", "rollback", "--detach", "s")] * rollbacks
+
+
 @pytest.mark.parametrize(("state", "since", "ports", "problem"), [
     ("running", "2999", [], "has just been started"), ("running", "2000", [{}], None),
     ("complete", "2000", [{}], "has ended"), ("complete", "2999", [], None)])

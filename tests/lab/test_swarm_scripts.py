@@ -267,6 +267,19 @@ def test_a_stack_without_http_is_healthy_only_once_it_stays_up(swarm):
     assert manager.configure(**described(with_services(crash={"command": "busybox sleep 5"}))).returncode == 0
     wait_for(lambda: manager.docker("ps", "--quiet", "--filter=name=app_crash"), "its task", 60, 0.2)
     assert "service crash has" in (manager.probe("services") or "")
+
+
+def test_a_renamed_network_needs_a_free_subnet(swarm):
+    def attach(name, subnet, **options):
+        network = {name: {"ipam": {"config": [{"subnet": subnet}]}, **options}}
+        return swarm[0].configure(**described(with_services({"networks": network}, inner={"networks": [name]})))
+
+    assert attach("one", "10.31.0.0/24").returncode == 0
+    assert "give it another name and another subnet" in attach("one", "10.31.0.0/24", internal=True).stdout
+    done = attach("two", "10.31.0.0/24", internal=True)
+    assert done.returncode == 2 and "overlaps the network app_one" in done.stdout, done.stdout
+    assert attach("two", "10.32.0.0/24", internal=True).returncode == 0
+    wait_for(lambda: not swarm[0].probe("services"), "the service", 60, 1)
 def test_a_worker_creates_its_host_paths(swarm):
     service = {"image": IMAGE, "command": ["sh", "-c", "echo 1 >/d/x; exec busybox sleep 999"], "init": True,
                "volumes": ["./far:/d"], "deploy": {"placement": {"constraints": ["node.role == worker"]}}}

@@ -24,6 +24,7 @@ VOLUMES = swarm.STATE + "/volumes.json"
 SCHEDULE_SECONDS = 60
 STOP_SECONDS = 300
 IMMUTABLE = ("configs", "secrets")
+UNASSIGNED = ("new", "pending")  # a task without an address in its network, or without a guest
 START_SECONDS = 10  # until Swarm has begun an update, if there is one
 
 
@@ -71,6 +72,7 @@ def check_changes(config: Json, data: dict[str, list[int]], members: list[str], 
     if mistakes := [*stack_state.placement_mistakes(config, data, members, ids, known.setdefault("places", {})),
                     *stack_state.misplaced_readers(config, members, ids, known["places"]),
                     *stack_state.changed_networks(config, network_names(), known.setdefault("networks", {})),
+                    *stack_state.overlapping_networks(config, swarm.api("GET", "/networks")),
                     *stack_state.changed_volumes(config, known.setdefault("options", {})),
                     *stack_state.changed_modes(config, present)]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
@@ -161,7 +163,7 @@ def roll_back_unschedulable(services: dict[str, Json], since: dict[str, float]) 
     for name, service in services.items():
         state = swarm.update_state(service)
         for task in swarm.tasks(service) if state in ("updating", "rollback_started") else []:
-            stuck = task["Status"]["State"] == "pending" and task["DesiredState"] in ("ready", "running")
+            stuck = task["Status"]["State"] in UNASSIGNED and task["DesiredState"] in ("ready", "running")
             if stuck and time.monotonic() > since.setdefault(task["ID"], time.monotonic()) + SCHEDULE_SECONDS:
                 if state != "updating":
                     raise swarm.Unusable(f"service {name} cannot be rolled back{swarm.last_error(service)}")

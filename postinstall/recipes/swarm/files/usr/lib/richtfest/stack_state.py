@@ -2,6 +2,7 @@
 """The checks of a stack that need the swarm's state. The node applies all other rules (compose_stack.h).
 `config` is the output of `docker stack config`."""
 
+import ipaddress
 import os
 import re
 from collections.abc import Iterator
@@ -101,6 +102,31 @@ def external_names(config: Json, kind: str) -> dict[str, str]:
             if key in used and (entry or {}).get("external")}
 
 
+def subnets(network: Json) -> list[str]:
+    return [entry["subnet"] for entry in network.get("ipam", {}).get("config", []) if entry.get("subnet")]
+
+
+def overlapping_networks(config: Json, existing: list[Json]) -> Iterator[str]:
+    """Docker would create such a network, but never start a task in it. `existing` is Docker's list of networks."""
+    taken = {network["Name"]: [entry["Subnet"] for entry in network["IPAM"].get("Config") or [] if entry.get("Subnet")]
+             for network in existing if network["Scope"] == "swarm"}
+    for key in sorted(used_networks(config)):
+        options = config.get("networks", {}).get(key) or {}
+        if options.get("external") or (name := options.get("name") or f"{STACK}_{key}") in taken:
+            continue
+        try:
+            wanted = [ipaddress.ip_network(text, strict=False) for text in subnets(options)]
+        except ValueError:
+            yield f"the network {key} has an invalid subnet; write for example 10.30.0.0/24"
+            continue
+        for other, texts in taken.items():
+            for text in texts:
+                if any(ipaddress.ip_network(text, strict=False).overlaps(subnet) for subnet in wanted):
+                    yield (f"the subnet of the network {key} overlaps the network {other} ({text}); choose another "
+                           "subnet, or remove `ipam`")
+        taken[name] = subnets(options)
+
+
 def changed_networks(config: Json, existing: set[str], known: Json) -> Iterator[str]:
     """Docker ignores the options of a network that exists. Records those of new networks in `known`."""
     for key in sorted(used_networks(config)):
@@ -109,7 +135,8 @@ def changed_networks(config: Json, existing: set[str], known: Json) -> Iterator[
         if name not in existing:
             known[name] = options
         if not options.get("external") and known.setdefault(name, options) != options:
-            yield f"Docker cannot change the options of the network {key}; give it another name"
+            remedy = "another name and another subnet" if subnets(options) else "another name"
+            yield f"Docker cannot change the options of the network {key}; give it {remedy}"
 
 
 def changed_volumes(config: Json, known: Json) -> Iterator[str]:
