@@ -241,8 +241,24 @@ static void translate_mount(struct rf_stack *stack, const char *service, json_t 
     json_array_append_new(kept, rewritten ? long_mount(&mount) : json_incref(entry));
 }
 
+/* A stack's tmpfs takes only a size. `options` is cut up. */
+static void check_tmpfs_options(struct rf_stack *stack, const char *name, const char *target, char *options)
+{
+    rf_autojson json_t *lost = json_array();
+    for (const char *option; (option = strsep(&options, ","));)
+        if (*option && !rf_starts_with(option, "size=") &&
+            !rf_stack_among(option, "rw noexec nosuid nodev uid=0 gid=0 mode=1777 mode=01777"))
+            json_array_append_new(lost, json_string(option));
+    rf_autofree char *joined = rf_json_join(lost, ",");
+    if (json_array_size(lost))
+        rf_stack_report(stack->warnings,
+                        "Swarm ignores %s for the tmpfs %s of service %s; remove that, or mount a named volume with "
+                        "`:nocopy` and `driver_opts: {type: tmpfs, device: tmpfs, o: \"%s\"}`",
+                        joined, target, name, joined);
+}
+
 /* Swarm ignores the key `tmpfs`, whose entries are TARGET[:OPTIONS]. */
-static void translate_tmpfs(struct rf_stack *stack, json_t *service)
+static void translate_tmpfs(struct rf_stack *stack, const char *name, json_t *service)
 {
     json_t *entry;
     size_t i;
@@ -254,6 +270,7 @@ static void translate_tmpfs(struct rf_stack *stack, json_t *service)
         const char *size = strstr(options ?: "", "size=");
         if (size)
             rf_stack_set(mount, "tmpfs.size", rf_stack_literal(size + strlen("size=")));
+        check_tmpfs_options(stack, name, text, options);
         fix_variables(stack, entry);
         rf_stack_append(service, "volumes", mount);
     }
@@ -268,7 +285,7 @@ void rf_stack_mounts(struct rf_stack *stack)
     json_object_foreach(json_object_get(stack->file, "services"), name, service)
     {
         rf_autojson json_t *kept = json_array(), *targets = json_object();
-        translate_tmpfs(stack, service);
+        translate_tmpfs(stack, name, service);
         json_array_foreach(json_object_get(service, "volumes"), i, entry)
         {
             if (count++ < MOUNTS_MAX)

@@ -44,14 +44,58 @@ static void translate_dependencies(struct rf_stack *stack, const char *name, jso
     json_object_del(service, "depends_on");
 }
 
-static void check_container_name(struct rf_stack *stack, const char *name, json_t *service)
+/* Gives `networks` its long syntax. Returns false if it has a variable, which Docker does not substitute in a key. */
+static bool name_networks(json_t *service)
 {
-    const char *container = rf_stack_field(stack, service, "container_name");
-    const char *first = *container ? strstr(rf_json_field(stack->settings, "compose"), container) : NULL;
-    if (first && !rf_same(container, name) && strstr(first + 1, container))
+    json_t *networks = json_object_get(service, "networks"), *entry;
+    rf_autojson json_t *named = json_is_object(networks) ? json_incref(networks) : json_object();
+    size_t i;
+    json_array_foreach(networks, i, entry)
+    {
+        if (strchr(json_string_value(entry) ?: "$", '$'))
+            return false;
+        json_object_set_new(named, json_string_value(entry), json_object());
+    }
+    if (!json_object_size(named))
+        json_object_set_new(named, "default", json_object());
+    json_object_set(service, "networks", named);
+    return true;
+}
+
+/* Swarm names the containers itself, but other services may connect to this name. */
+static void translate_container_name(struct rf_stack *stack, const char *name, json_t *service)
+{
+    rf_autojson json_t *alias = json_incref(json_object_get(service, "container_name"));
+    const char *container = rf_stack_text(stack, alias), *key;
+    json_t *attachment;
+    json_object_del(service, "container_name");
+    if (!*container || rf_same(container, name))
+        return;
+    if (json_object_get(json_object_get(stack->file, "services"), container) || !name_networks(service)) {
         rf_stack_report(stack->warnings, "Swarm ignores services.%s.container_name; connect to the service as %s", name,
                         name);
-    json_object_del(service, "container_name");
+        return;
+    }
+    json_object_foreach(json_object_get(service, "networks"), key, attachment)
+    {
+        rf_autofree char *network =
+            rf_stack_name(stack, key, json_object_get(json_object_get(stack->file, "networks"), key));
+        if (!rf_stack_among(network, "bridge host none") && /* these have no aliases */
+            !rf_json_contains(json_object_get(attachment, "aliases"), json_string_value(alias)))
+            rf_stack_append(attachment, "aliases", json_incref(alias));
+    }
+}
+
+/* Not translated: with `condition: none`, a server would stay stopped after its guest restarts. */
+static void check_restart(struct rf_stack *stack, const char *name, const json_t *service)
+{
+    if (rf_same(rf_stack_field(stack, service, "restart"), "no") &&
+        !rf_stack_get(service, "deploy.restart_policy.condition") &&
+        !strstr(rf_stack_field(stack, service, "deploy.mode"), "-job"))
+        rf_stack_report(stack->warnings,
+                        "Swarm ignores `restart: no`, and starts service %s again whenever it ends; to run it once, "
+                        "add `deploy: {restart_policy: {condition: none}}`, otherwise remove `restart`",
+                        name);
 }
 
 /* Docker passes on the profile's variables that `environment` names without a value. This adds those of .env. */
@@ -172,6 +216,7 @@ static void check_service(struct rf_stack *stack, const char *name, json_t *serv
                         "service %s needs the logging plugin %s; install it in each guest, or remove `logging`", name,
                         logging);
     check_template(stack, name, "hostname", json_object_get(service, "hostname"));
+    check_restart(stack, name, service);
     check_values(stack, name, service);
 }
 
@@ -196,7 +241,7 @@ void rf_stack_services(struct rf_stack *stack)
         move_key(service, "scale", "deploy.replicas");
         translate_dependencies(stack, name, service);
         translate_environment(stack, name, json_object_get(service, "environment"));
-        check_container_name(stack, name, service);
+        translate_container_name(stack, name, service);
     }
     json_object_foreach(services, name, service)
     {

@@ -111,6 +111,10 @@ def test_a_stack_that_cannot_work_is_refused(service, top, reason):
     ("volumes: ['/tmp/a:/a']", "", "is not backed up"),
     (PLACED % "node.labels.disk == ssd", "", "waits for a guest with node.labels.disk == ssd"),
     (DATA, "volumes: {data: }", "runs only on app1"),
+    ("restart: 'no'", "", "starts service web again whenever it ends"),
+    ("tmpfs: '/run:exec,size=1m,uid=1000,mode=700'", "", "ignores exec,uid=1000,mode=700 for the tmpfs /run"),
+    ("container_name: b", "  b: {image: b}", "ignores services.web.container_name"),
+    ("container_name: b, networks: ['${N:-default}']", "", "ignores services.web.container_name"),
 ])
 def test_a_difference_from_compose_is_a_warning(service, top, reason):
     errors, warnings = said(service, top)
@@ -213,6 +217,27 @@ def test_a_stack_without_http_needs_no_host(recipe, probes):
     done = run("plan", "-", "--machine", TOP / "tests/machines/musterkunde-blank.json", "--json", stdin=profile(broker))
     steps = {step["id"]: step["title"] for step in json.loads(done.stdout)}
     assert f"({probes} probes)" in steps["health/app1"]
+
+
+@pytest.mark.parametrize("service", [
+    "restart: 'no', deploy: {restart_policy: {condition: none}}",
+    "restart: 'no', deploy: {mode: replicated-job}",
+    "tmpfs: '/run:rw,noexec,nosuid,size=1m,mode=1777'",
+])
+def test_an_unchanged_meaning_is_no_warning(service):
+    assert said(service) == ["", ""]
+
+
+@pytest.mark.parametrize(("networks", "expected"), [
+    ("", {"default": {"aliases": ["shop_mail"]}}),
+    ("networks: [a, b]", {"a": {"aliases": ["shop_mail"]}, "b": {"aliases": ["shop_mail"]}}),
+    ("networks: {a: {aliases: [smtp]}}", {"a": {"aliases": ["smtp", "shop_mail"]}}),
+    ("networks: [outside]", {"outside": {}}),
+])
+def test_a_container_name_becomes_a_network_alias(described, networks, expected):
+    stack = described(f"container_name: shop_mail, {networks}",
+                      "networks: {a: , b: , outside: {external: true, name: host}}")
+    assert stack["file"]["services"]["web"] == {"image": "web", "ports": ["80:80"], "networks": expected}
 
 
 @pytest.mark.parametrize(("state", "rollbacks"), [("new", 1), ("pending", 1), ("preparing", 0)])

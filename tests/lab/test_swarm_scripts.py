@@ -280,6 +280,25 @@ def test_a_renamed_network_needs_a_free_subnet(swarm):
     assert done.returncode == 2 and "overlaps the network app_one" in done.stdout, done.stdout
     assert attach("two", "10.32.0.0/24", internal=True).returncode == 0
     wait_for(lambda: not swarm[0].probe("services"), "the service", 60, 1)
+
+
+def test_a_container_name_resolves(swarm):
+    manager, _ = swarm
+    done = manager.configure(**described(with_services(mail={"container_name": "shop_mail"}, shop={})))
+    assert done.returncode == 0, done.stdout
+    wait_for(lambda: not manager.probe("services"), "the services", 60, 1)
+    shop = manager.docker("ps", "--quiet", "--filter=name=app_shop")
+    assert "Name:" in manager.docker("exec", shop, "busybox", "nslookup", "-type=a", "shop_mail.")
+
+
+def test_a_tmpfs_volume_keeps_its_options(swarm):
+    volume = {"run": {"driver_opts": {"type": "tmpfs", "device": "tmpfs", "o": "exec,uid=1000,mode=700"}}}
+    manager, _ = swarm
+    done = manager.configure(**described(with_services({"volumes": volume}, own={"volumes": ["run:/r:nocopy"]})))
+    assert done.returncode == 0, done.stdout
+    task = wait_for(lambda: manager.docker("ps", "--quiet", "--filter=name=app_own"), "its task", 60, 1)
+    (mount,) = [line for line in manager.docker("exec", task, "busybox", "mount").splitlines() if " /r " in line]
+    assert "mode=700,uid=1000" in mount and "noexec" not in mount
 def test_a_worker_creates_its_host_paths(swarm):
     service = {"image": IMAGE, "command": ["sh", "-c", "echo 1 >/d/x; exec busybox sleep 999"], "init": True,
                "volumes": ["./far:/d"], "deploy": {"placement": {"constraints": ["node.role == worker"]}}}
