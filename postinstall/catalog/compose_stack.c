@@ -2,6 +2,7 @@
 #include "postinstall/catalog/compose_stack.h"
 
 #include "postinstall/catalog/compose_stack_parts.h"
+#include "profiles/schema/public.h"
 
 static void clear(struct rf_stack *stack)
 {
@@ -54,11 +55,12 @@ static void warn_unset(struct rf_stack *stack, const char *templates)
     }
 }
 
-static json_t *translate(const json_t *settings, const json_t *members)
+static json_t *translate(const json_t *settings, const json_t *members, const json_t *public_ports)
 {
     static void (*const stages[])(struct rf_stack *) = {rf_stack_services, rf_stack_networks, rf_stack_mounts,
                                                         rf_stack_configs,  rf_stack_place,    rf_stack_ports};
     RF_CLEANUP(clear) struct rf_stack stack = new_stack(settings, members);
+    stack.public_ports = public_ports;
     const bool readable = rf_stack_read(&stack, rf_json_field(settings, "compose"));
     for (size_t i = 0; readable && i < RF_COUNT(stages); i++)
         stages[i](&stack);
@@ -70,21 +72,35 @@ static json_t *translate(const json_t *settings, const json_t *members)
                      keys_of(stack.errors), "warnings", keys_of(stack.warnings));
 }
 
+static void add_public_ports(json_t *ports, const struct rf_guest *guest)
+{
+    for (size_t i = 0; i < guest->public.ports_count; i++) {
+        const struct rf_public_port *port = &guest->public.ports[i];
+        const struct rf_port_span span = rf_public_target(port);
+        if (span.protocol)
+            json_array_append_new(ports, json_pack("{s:s,s:s,s:s,s:i,s:i}", "guest", guest->name, "port", port->port,
+                                                   "protocol", span.protocol, "first", (int)span.first, "last",
+                                                   (int)span.last));
+    }
+}
+
 json_t *rf_stack_of(const rf_profile *profile, const struct rf_guest *guest, const rf_recipe *recipe)
 {
     const struct rf_recipe_setting *compose = rf_recipe_setting_named(recipe, "compose");
     if (!compose || compose->type != &rf_setting_stack)
         return NULL;
     const char *manager = guest->joins ?: guest->name;
-    rf_autojson json_t *members = json_pack("[s]", manager), *settings = NULL;
+    rf_autojson json_t *members = json_pack("[s]", manager), *settings = NULL, *public_ports = json_array();
     for (size_t i = 0; i < profile->guests_count; i++) {
         const struct rf_guest *other = &profile->guests[i];
+        if (rf_same(other->joins ?: other->name, manager))
+            add_public_ports(public_ports, other);
         if (rf_same(other->joins, manager))
             json_array_append_new(members, json_string(other->name));
         else if (!settings && rf_same(other->name, manager))
             settings = rf_recipe_settings(recipe, other);
     }
-    return translate(settings, members);
+    return translate(settings, members, public_ports);
 }
 
 void rf_stacks_review(rf_profile *profile, const char *recipes_dir)

@@ -85,6 +85,23 @@ static bool runs_on_manager(struct rf_stack *stack, const json_t *service)
            (json_array_size(guests) == 1 || rf_same(rf_stack_field(stack, service, "deploy.mode"), "global"));
 }
 
+/* The routing mesh replaces the client's address with a private one, which many servers trust. */
+static void check_public(struct rf_stack *stack, const char *name, long port, const char *protocol)
+{
+    json_t *entry;
+    size_t i;
+    json_array_foreach(stack->public_ports, i, entry)
+    {
+        if (port >= rf_json_integer(entry, "first", 0) && port <= rf_json_integer(entry, "last", 0) &&
+            strcasecmp(protocol, rf_json_field(entry, "protocol")) == 0)
+            rf_stack_report(stack->warnings,
+                            "service %s sees a private address for every client of the public port %s, which can make "
+                            "a mail server an open relay; publish the port with `mode: host`, and add the constraint "
+                            "node.hostname == %s",
+                            name, rf_json_field(entry, "port"), rf_json_field(entry, "guest"));
+    }
+}
+
 static void publish(struct ports *ports, const char *name, long port, const char *protocol, bool routed)
 {
     struct rf_stack *stack = ports->stack;
@@ -98,6 +115,8 @@ static void publish(struct ports *ports, const char *name, long port, const char
                         "the proxy reaches port %ld only while service %s runs on the manager; remove `mode: host`, or "
                         "add the constraint node.role == manager",
                         port, name);
+    if (routed)
+        check_public(stack, name, port, *protocol ? protocol : "tcp");
     if (routed && strcasecmp(rf_stack_field(stack, service, "deploy.endpoint_mode"), "dnsrr") == 0)
         rf_stack_report(stack->errors, "service %s has `endpoint_mode: dnsrr`, so its ports need `mode: host`", name);
     if (port && other && (routed || rf_json_true(other, "routed") || rf_json_is(other, "service", name)))

@@ -8,7 +8,8 @@
 
 struct rf_stack {
     const json_t *settings;
-    const json_t *members; /* the guests' names, beginning with the manager */
+    const json_t *members;      /* the guests' names, beginning with the manager */
+    const json_t *public_ports; /* of all members: {guest, port, protocol, first, last}, with the guest's own ports */
     struct rf_compose_variables *variables;
     json_t *file, *contents, *secrets, *data, *directories; /* see compose_stack.h */
     json_t *errors, *warnings;                              /* sets */

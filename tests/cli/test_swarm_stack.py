@@ -240,6 +240,23 @@ def test_a_container_name_becomes_a_network_alias(described, networks, expected)
     assert stack["file"]["services"]["web"] == {"image": "web", "ports": ["80:80"], "networks": expected}
 
 
+@pytest.mark.parametrize(("published", "public", "owner", "warned"), [
+    ("'25:25'", "tcp/25", 0, True),
+    ("'25:25'", "tcp/25", 1, True),
+    ("'25:2525'", {"port": "tcp/2500", "to": 25}, 0, True),
+    ("'10000-10100:10000-10100/udp'", "udp/10000-20000", 0, True),
+    ("'25:25/udp'", "tcp/25", 0, False),
+    ("'26:25'", "tcp/25", 0, False),
+    ("{published: 25, target: 25, mode: host}", "tcp/25", 0, False),
+])
+def test_a_public_port_through_the_routing_mesh_is_a_warning(published, public, owner, warned):
+    members = [manager(f"services: {{web: {{image: a, ports: ['80:80', {published}]}}}}"), dict(WORKER)]
+    members[owner]["public"] = {"ports": [public]}
+    found = checked(*members)
+    assert len(found) == warned
+    assert all("`mode: host`" in text and f"node.hostname == app{owner + 1}" in text for text in found)
+
+
 @pytest.mark.parametrize(("state", "rollbacks"), [("new", 1), ("pending", 1), ("preparing", 0)])
 def test_an_update_whose_task_is_not_assigned_is_rolled_back(monkeypatch, state, rollbacks):
     stack, calls = load(SCRIPTS / "stack.py", "stack"), []
