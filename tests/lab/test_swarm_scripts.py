@@ -299,6 +299,18 @@ def test_a_tmpfs_volume_keeps_its_options(swarm):
     task = wait_for(lambda: manager.docker("ps", "--quiet", "--filter=name=app_own"), "its task", 60, 1)
     (mount,) = [line for line in manager.docker("exec", task, "busybox", "mount").splitlines() if " /r " in line]
     assert "mode=700,uid=1000" in mount and "noexec" not in mount
+
+
+def test_two_services_swap_their_ports(swarm):
+    for ports in ((7001, 7002), (7002, 7001)):
+        services = {name: {"ports": [f"{port}:80"], "deploy": {"replicas": 0}}
+                    for name, port in zip("xy", ports, strict=True)}
+        done = swarm[0].configure(**described(with_services(**services)))
+        assert done.returncode == 0, done.stdout
+    found = json.loads(swarm[0].docker("service", "inspect", "app_x", "app_y"))
+    assert [service["Endpoint"]["Ports"][0]["PublishedPort"] for service in found] == [7002, 7001]
+
+
 def test_a_worker_creates_its_host_paths(swarm):
     service = {"image": IMAGE, "command": ["sh", "-c", "echo 1 >/d/x; exec busybox sleep 999"], "init": True,
                "volumes": ["./far:/d"], "deploy": {"placement": {"constraints": ["node.role == worker"]}}}

@@ -158,6 +158,23 @@ def stop_former_writers(config: Json, present: dict[str, Json]) -> None:
         time.sleep(1)
 
 
+def release_ports(config: Json) -> None:
+    """Docker updates one service at a time, and refuses a port that another service still has."""
+    deadline = time.monotonic() + SCHEDULE_SECONDS
+    while holders := {name: service for name, service in swarm.services().items()
+                      if stack_state.ceded_ports(config, name, service["Spec"].get("EndpointSpec", {})) or
+                      stack_state.ceded_ports(config, name, service.get("Endpoint", {}))}:
+        if time.monotonic() > deadline:
+            raise swarm.DockerError(f"service {min(holders)} has not released a port that another service needs")
+        for name, service in holders.items():
+            endpoint = service["Spec"].get("EndpointSpec", {})
+            if ceded := stack_state.ceded_ports(config, name, endpoint):
+                endpoint["Ports"] = [port for port in endpoint["Ports"] if port not in ceded]
+                swarm.api("POST", f"/services/{service['ID']}/update", service["Spec"],
+                          version=service["Version"]["Index"])
+        time.sleep(1)
+
+
 def roll_back_unschedulable(services: dict[str, Json], since: dict[str, float]) -> None:
     """Swarm would wait forever, after it has stopped the former task. `since` is kept between calls."""
     for name, service in services.items():
@@ -214,6 +231,7 @@ def deploy(settings: Json, stack: Json, members: list[str], once_checked: Callab
         once_checked()
         create_external_networks(config)
         stop_former_writers(config, before)
+        release_ports(config)
         add_failure_actions(stack["file"], config)
         write_stack(stack["file"])
         guest.say("deploying the stack")

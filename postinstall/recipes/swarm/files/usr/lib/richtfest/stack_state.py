@@ -154,3 +154,15 @@ def changed_modes(config: Json, present: dict[str, Json]) -> Iterator[str]:
         wanted = config["services"][name].get("deploy", {}).get("mode", "replicated")
         if wanted.title().replace("-", "") not in present[name]["Spec"]["Mode"]:
             yield f"Swarm cannot change the mode of service {name}; give it another name"
+
+
+def ceded_ports(config: Json, name: str, endpoint: Json) -> list[Json]:
+    """The ports of a deployed service that another one needs. Two services can have the same port in `mode: host`."""
+    if name not in config["services"]:  # Docker removes it first
+        return []
+    wanted = [port for other, service in config["services"].items() if other != name
+              for port in service.get("ports", []) if port.get("published")]
+    return [held for held in endpoint.get("Ports", [])
+            if any(str(port["published"]) == str(held.get("PublishedPort")) and
+                   port.get("protocol", "tcp").lower() == held["Protocol"] and
+                   not port.get("mode") == held.get("PublishMode") == "host" for port in wanted)]
