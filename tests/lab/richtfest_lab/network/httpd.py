@@ -162,6 +162,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         except (BrokenPipeError, ConnectionResetError):
             self.close_connection = True
 
+    def do_HEAD(self):
+        """Only for plain pages; containerd looks up an image this way."""
+        answer = as_answer(self.server.pages.get(self.path.partition("?")[0], 404))
+        if isinstance(answer, Body):
+            self.start(200, answer.kind, len(answer.content))
+        else:
+            self.start(404, "text/plain", 0)
+
     def do_POST(self):
         """A report: an event, a list of them, or one a line."""
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
