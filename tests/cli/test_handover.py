@@ -58,9 +58,9 @@ def handover(node, profile, tmp_path):
 @pytest.mark.parametrize(
     ("language", "headings"),
     [
-        ("en", "Applications|DNS records to set|Set up your devices|Daily tasks|Guests|"
+        ("en", "Applications|DNS records to set|Reachable|Set up your devices|Daily tasks|Guests|"
                "Hardware|Administration|Backup|Recovery"),
-        ("de", "Anwendungen|Zu setzende DNS|Geräte einrichten|Aufgaben im Alltag|Gäste|"
+        ("de", "Anwendungen|Zu setzende DNS|Aus dem Internet|Geräte einrichten|Aufgaben im Alltag|Gäste|"
                "Hardware|Administration|Datensicherung|Wiederher"),
     ],
 )

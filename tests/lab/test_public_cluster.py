@@ -64,8 +64,8 @@ def form(site, program):
 
 
 def ssh(site, command):
-    return ["ip", "netns", "exec", site.world, "ssh", *site.key.options(BatchMode="yes", ConnectTimeout=60, LogLevel="INFO"),
-            "-p", "2222", f"admin@{OWN}", command]
+    return ["ip", "netns", "exec", site.world, "ssh", "-p", "2222",
+            *site.key.options(BatchMode="yes", ConnectTimeout=60, LogLevel="INFO"), f"admin@{OWN}", command]
 
 
 def assert_reachable(site):

@@ -190,7 +190,7 @@ class Site:
         # Copies, because a node cannot see a checkout below /var/lib. The program finds the recipes beside itself.
         (self.directory / "build").mkdir()
         (self.tools / "richtfest").symlink_to(shutil.copy(PROGRAM, self.directory / "build/richtfest"))
-        shutil.copytree(TOP / "postinstall/recipes", self.directory / "postinstall/recipes")
+        shutil.copytree(TOP / "postinstall/recipes", self.directory / "postinstall/recipes", symlinks=True)
         start = next(line for line in SSH_UNIT.read_text().splitlines() if line.startswith("ExecStart="))
         for name, text in (("systemctl", SYSTEMCTL % start.removeprefix("ExecStart=")), ("modprobe", "#!/bin/sh\n")):
             (self.tools / name).write_text(text)

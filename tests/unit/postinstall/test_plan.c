@@ -67,9 +67,7 @@ static void the_last_guests_public_ports_are_withdrawn(void **state)
     (void)state;
     struct fixture fixture;
     rf_autojson json_t *facts = json_pack("{s:{s:[s]}}", "public", "guests", "10.20.0.10");
-    rf_autofree char *text =
-        rf_format("%.*s", (int)(strstr(fixture_company, "\nguests:") + 1 - fixture_company), fixture_company);
-    fixture_open_with(&fixture, text, facts, rf_runner_dry());
+    fixture_open_with(&fixture, "", facts, rf_runner_dry());
     rf_autoplan rf_plan *plan = rf_plan_new();
     rf_node_plan_add(fixture.model, facts, plan);
     rf_autofree char *steps = rf_plan_text(plan);
