@@ -207,6 +207,18 @@ static void warn_compose(const struct rf_node_guest *guest, size_t index, rf_pro
         rf_profile_problem(guest->node->profile, warnings, key, "%s", json_string_value(json_array_get(found, i)));
 }
 
+static void warn_manifests(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const struct rf_recipe_setting *setting = rf_recipe_setting_named(guest->recipe, "manifests");
+    const char *text = json_string_value(json_object_get(guest->settings, "manifests"));
+    if (!text || !setting || setting->type != &rf_setting_manifests)
+        return;
+    rf_autofree char *key = rf_format("guests[%zu].settings.manifests", index);
+    rf_autojson json_t *found = rf_manifests_warnings(text);
+    for (size_t i = 0; i < json_array_size(found); i++)
+        rf_profile_problem(guest->node->profile, warnings, key, "%s", json_string_value(json_array_get(found, i)));
+}
+
 static void warn_same_uuid(const rf_node_model *model, size_t index, rf_problems *warnings)
 {
     const char *uuid = model->guests[index].recipe->smbios_uuid;
@@ -257,6 +269,7 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
         const struct rf_recipe_setting *compose = rf_recipe_setting_named(model->guests[i].recipe, "compose");
         warn_guest(&model->guests[i], i, warnings);
         warn_same_uuid(model, i, warnings);
+        warn_manifests(&model->guests[i], i, warnings);
         if (compose && (compose->type == &rf_setting_compose || compose->type == &rf_setting_stack) &&
             !model->guests[i].asked->joins)
             warn_compose(&model->guests[i], i, warnings);

@@ -106,6 +106,9 @@ json_t *rf_setting_text_schema(const struct rf_setting_type *type);
 /* For the types: is this a host name of at least two labels (RFC 1123, 2.1)? */
 bool rf_setting_is_name(const char *text);
 
+/* What valid Kubernetes manifests expect in vain of the recipe, as an array of messages. The caller owns it. */
+json_t *rf_manifests_warnings(const char *text);
+
 extern const struct rf_setting_type rf_setting_text, rf_setting_email;  /* setting.c */
 extern const struct rf_setting_type rf_setting_names, rf_setting_paths; /* setting_list.c */
 extern const struct rf_setting_type rf_setting_accounts;                /* setting_accounts.c */

@@ -18,6 +18,7 @@ struct review {
     json_int_t port; /* the published node port; 0 without `host` */
     bool published;  /* a Service has that port */
     size_t problems;
+    json_t *warnings; /* if set, they are collected instead of the problems */
 };
 
 __attribute__((format(printf, 3, 4))) static void say(struct review *review, size_t line, const char *format, ...)
@@ -28,7 +29,9 @@ __attribute__((format(printf, 3, 4))) static void say(struct review *review, siz
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     rf_autofree char *message = rf_format("line %zu of the manifests: %s", line + 1, text);
-    if (review->problems++ < PROBLEMS_MAX)
+    if (review->warnings && json_array_size(review->warnings) < PROBLEMS_MAX)
+        json_array_append_new(review->warnings, json_string(message));
+    else if (!review->warnings && review->problems++ < PROBLEMS_MAX)
         review->check->problem(review->check->data, "", message);
 }
 
@@ -111,6 +114,51 @@ static void check_object(struct review *review, const yaml_node_t *root)
     }
 }
 
+static bool has_fixed_tag(const char *image)
+{
+    const char *tag = strchr(strrchr(image, '/') ?: image, ':');
+    return strchr(image, '@') || (tag && strcmp(tag, ":latest") != 0);
+}
+
+/* These keys have one meaning at whatever depth a kind nests its pod or claim template. */
+static void warn_templates(struct review *review, const char *kind)
+{
+    for (const yaml_node_t *node = review->document.nodes.start; node < review->document.nodes.top; node++) {
+        const yaml_node_t *image = member(review, node, "image"), *class = member(review, node, "storageClassName");
+        if (*scalar(image) && member(review, node, "name") && !has_fixed_tag(scalar(image)))
+            say(review, image->start_mark.line,
+                "this image is pulled at every start, which fails in the restore test; give it a fixed tag");
+        if (*scalar(class) && strcmp(scalar(class), "standard") != 0 && strcmp(kind, "PersistentVolume") != 0)
+            say(review, class->start_mark.line,
+                "only the storage class `standard` creates volumes; remove `storageClassName`, or supply the volume");
+    }
+}
+
+static void warn_object(struct review *review, const yaml_node_t *root)
+{
+    const char *kind = scalar(member(review, root, "kind"));
+    const char *name = scalar(member(review, member(review, root, "metadata"), "name"));
+    const struct {
+        bool applies;
+        const char *text;
+    } rows[] = {
+        {!strcmp(kind, "Ingress"), "the recipe has no Ingress controller; publish a NodePort Service with `host`"},
+        {!strcmp(kind, "NetworkPolicy"), "NetworkPolicies are not enforced"},
+        {!strcmp(kind, "Service") &&
+             !strcmp(scalar(member(review, member(review, root, "spec"), "type")), "LoadBalancer"),
+         "the recipe has no load balancer; use `type: NodePort` with `host`, `open` or `public`"},
+        {!strcmp(kind, "Secret") && (member(review, root, "data") || member(review, root, "stringData")),
+         "every account in the guest can read this Secret; use `passwords`, or create it with kubectl"},
+        {!rf_starts_with(scalar(member(review, root, "apiVersion")), "rbac.") &&
+             name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")],
+         "Kubernetes accepts only lower-case letters, digits, `-` and `.` in this object's name"},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++)
+        if (rows[i].applies)
+            say(review, root->start_mark.line, "%s", rows[i].text);
+    warn_templates(review, kind);
+}
+
 static void open_parser(yaml_parser_t *parser, const char *text)
 {
     if (!yaml_parser_initialize(parser))
@@ -145,14 +193,14 @@ static void check_depth(struct review *review, const char *text)
     yaml_parser_delete(&parser);
 }
 
-static void check_documents(struct review *review, const char *text)
+static void visit_objects(struct review *review, const char *text, void (*visit)(struct review *, const yaml_node_t *))
 {
     yaml_parser_t parser;
     open_parser(&parser, text);
     for (bool more = true; more && yaml_parser_load(&parser, &review->document);) {
         const yaml_node_t *root = yaml_document_get_root_node(&review->document);
         if ((more = root != NULL))
-            check_object(review, root);
+            visit(review, root);
         yaml_document_delete(&review->document);
     }
     if (parser.error)
@@ -176,7 +224,7 @@ static void check_manifests(const struct rf_setting_check *check, const json_t *
     check_separators(&review, text);
     check_depth(&review, text);
     if (!review.problems)
-        check_documents(&review, text);
+        visit_objects(&review, text, check_object);
     if (review.problems || !review.port || review.published)
         return;
     rf_autofree char *message =
@@ -184,6 +232,13 @@ static void check_manifests(const struct rf_setting_check *check, const json_t *
                   "one, or change `port`",
                   (long long)review.port, (long long)review.port);
     check->problem(check->data, "", message);
+}
+
+json_t *rf_manifests_warnings(const char *text)
+{
+    struct review review = {.warnings = json_array()};
+    visit_objects(&review, text, warn_object);
+    return review.warnings;
 }
 
 static json_t *read_verbatim(const struct rf_recipe_setting *setting, const json_t *value)

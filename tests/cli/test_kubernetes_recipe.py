@@ -79,6 +79,30 @@ def test_bad_settings_are_refused_without_quoting_the_manifests(settings, reason
     assert reason in error and "hunter2" not in error
 
 
+def manifest(kind, rest="", name="a", version="v1"):
+    return f"{{apiVersion: {version}, kind: {kind}, metadata: {{name: '{name}'}}, {rest}}}\n"
+
+
+@pytest.mark.parametrize(("text", "reason"), [
+    (SERVICE, None),
+    (manifest("Pod", "spec: {containers: [{name: a, image: 'r.example:5000/a:1'}, {name: b, image: b@sha256}]}"), None),
+    (manifest("Pod", "spec: {containers: [{name: a, image: 'r.example:5000/a'}]}"), "a fixed tag"),
+    (manifest("Pod", "spec: {containers: [{name: a, image: 'a:latest'}]}"), "a fixed tag"),
+    (manifest("PersistentVolumeClaim", "spec: {storageClassName: standard}"), None),
+    (manifest("StatefulSet", "spec: {volumeClaimTemplates: [spec: {storageClassName: local-path}]}"), "`standard`"),
+    (manifest("Ingress"), "no Ingress controller"),
+    (manifest("NetworkPolicy"), "not enforced"),
+    (manifest("Service", "spec: {type: LoadBalancer}"), "no load balancer"),
+    (manifest("Secret", "stringData: {a: hunter2}"), "can read this Secret"),
+    (manifest("ConfigMap", name="My_Data"), "lower-case"),
+    (manifest("Role", name="system:a", version="rbac.authorization.k8s.io/v1"), None),
+])
+def test_check_warns_of_what_the_cluster_will_not_do(text, reason):
+    answer = json.loads(run("check", "-", "--json", stdin=profile(manifests=text)).stdout)
+    found = [one["message"] for one in answer["warnings"] if "of the manifests" in one["message"]]
+    assert [reason in message and "hunter2" not in message for message in found] == ([True] if reason else [])
+
+
 @pytest.mark.parametrize(("text", "names"), [
     ("", []),
     (f"# first\n---\n{MAP}--- # second\n---\r\n{SERVICE}---", ["default/a", "default/web"]),
