@@ -161,6 +161,14 @@ def test_a_refused_manifest_changes_nothing(cluster, kubectl):
     assert cluster.page().startswith("v2 ")
 
 
+def test_a_renamed_application_takes_over_the_node_port_and_the_volume(cluster, kubectl):
+    settings = application("v2")
+    output = cluster.apply(settings | {"manifests": settings["manifests"].replace(": web}", ": shop}")})
+    assert output.index("deleted Deployment default/web") < output.index("deleted Service default/web")
+    assert cluster.page().startswith("v2 shop-") and cluster.page("/data/note") == TEXT
+    assert "web" not in kubectl("get", "pods,services", "--output=name")
+
+
 def test_a_revoked_kubeconfig_is_refused(cluster, kubectl):
     kubectl("get", "nodes")
     cluster.run("richtfest-kubeconfig", "--revoke", "anna")

@@ -14,6 +14,7 @@ import yaml  # type: ignore[import]
 PREREQUISITES = ("Namespace", "CustomResourceDefinition", "ServiceAccount", "PriorityClass", "RuntimeClass")
 # Deleting one of these would delete data.
 NEVER_DELETED = ("Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume")
+WORKLOADS = ("CronJob", "DaemonSet", "Deployment", "Job", "Pod", "ReplicaSet", "StatefulSet")
 TEMPORARY = re.compile(r"connection refused|was refused|connection reset|Unable to connect|unexpected EOF|[Tt]imeout"
                        r"|timed out|deadline exceeded|failed calling webhook|ServiceUnavailable|TooManyRequests"
                        r"|currently unable to handle|serviceaccount \"default\" not found|being terminated")
@@ -79,7 +80,8 @@ def delete(identity: Identity, current: set[str]) -> None:
     if identity.kind in NEVER_DELETED:
         guest.note(f"{identity.kind} {kube.name_of(item)} is kept with its data; delete it with kubectl")
         return
-    kube.kubectl("delete", "--ignore-not-found", "--wait=false", *identity.words())
+    waiting = ("--cascade=foreground", "--timeout=5m") if identity.kind in WORKLOADS else ("--wait=false",)
+    kube.kubectl("delete", "--ignore-not-found", *waiting, *identity.words())
     guest.note(f"deleted {identity.kind} {kube.name_of(item)}")
 
 
@@ -98,6 +100,23 @@ def switch_strategies(manifests: Manifests) -> None:
         if identity in manifests and (wanted := strategy_of(manifests[identity])) != item["spec"]["strategy"]["type"]:
             patch = json.dumps({"spec": {"strategy": {"type": wanted, "rollingUpdate": None}}})
             kube.kubectl("patch", "--type=merge", f"--patch={patch}", *identity.words())
+
+
+def node_ports(service: kube.Json) -> set[str]:
+    try:
+        return {str(port["nodePort"]) for port in service["spec"]["ports"] if "nodePort" in port}
+    except (KeyError, TypeError):  # the API server names the mistake
+        return set()
+
+
+def port_transfers(name: str, manifests: Manifests) -> set[tuple[Identity, Identity]]:
+    """Pairs of a Service of this set that must give up a node port, and the Service that takes it."""
+    wanted = {identity: node_ports(yaml.load(text, yaml.CBaseLoader)) for identity, text in manifests.items()
+              if (identity.kind, identity.group) == ("Service", "")}
+    held = {Identity("Service", "", item["metadata"]["namespace"], item["metadata"]["name"]): node_ports(item)
+            for item in kube.Api().items("/api/v1/services")}
+    return {(holder, taker) for holder in recorded(name) & set(held) for taker in wanted
+            if (held[holder] - wanted.get(holder, set())) & wanted[taker]}
 
 
 def recorded(name: str) -> set[Identity]:
@@ -121,12 +140,23 @@ def validate(name: str, manifests: Manifests) -> None:
     if definitions := [f"crd/{identity.name}" for identity in first if identity.kind == "CustomResourceDefinition"]:
         kube.kubectl("wait", "--for=condition=Established", "--timeout=5m", *definitions)
     switch_strategies(manifests)
-    server_side(manifests, "--dry-run=server")
+    takers = {taker for _, taker in port_transfers(name, manifests)}
+    server_side({identity: text for identity, text in manifests.items() if identity not in takers}, "--dry-run=server")
+    for taker in takers:
+        try:
+            server_side({taker: manifests[taker]}, "--dry-run=server")
+        except kube.Refused as error:
+            if "provided port is already allocated" not in str(error):
+                raise
 
 
 def apply(name: str, manifests: Manifests, spared: Manifests) -> None:
     """For valid manifests. `name` identifies the set, and `spared` belongs to another one."""
+    departed = recorded(name) - set(manifests) - set(spared)
+    stopped = {identity for identity in departed if identity.kind in WORKLOADS}  # a successor may use their volumes
+    for identity in (*sorted(stopped), *sorted({holder for holder, _ in port_transfers(name, manifests)})):
+        delete(identity, set())
     current = create(name, manifests, "--validate=false")
-    for identity in sorted(recorded(name) - set(manifests) - set(spared)):
+    for identity in sorted(departed - stopped):
         delete(identity, current)
     record(name, manifests)
