@@ -173,7 +173,11 @@ static void append_site(char **text, const struct rf_node_guest *guest)
               "\t\tmax_size %" PRIu64 "\n"
               "\t}\n"
               "%s"
-              "\treverse_proxy %s:%u\n"
+              "\treverse_proxy %s:%u {\n"
+              "\t\ttransport http {\n"
+              "\t\t\tdial_timeout 30s\n" /* a snapshot pauses the guest for longer than the default of 3 seconds */
+              "\t\t}\n"
+              "\t}\n"
               "}\n",
               guest->asked->name, guest->published, issuers, publish->body, limit, guest->address, publish->port);
 }
