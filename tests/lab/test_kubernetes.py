@@ -57,17 +57,12 @@ def write(kubectl, text):
 
 @contextlib.contextmanager
 def under_load(cluster):
-    """Yields the set of the answers' first words from the end of the next snapshot until the block ends. The
-    snapshot precedes the update, and pauses the guest for longer than the proxy waits for a connection."""
-    def snapshots():
-        return cluster.node.path(f"{STATE}/events.jsonl").read_text().count("snapshot taken")
-
+    """Yields the set of the answers' first words until the block ends."""
     def ask():
         while not stop.wait(1):
-            if snapshots() > before:
-                seen.add(cluster.page().split()[0])
+            seen.add(cluster.page().split()[0])
 
-    seen, stop, before = set(), threading.Event(), snapshots()
+    seen, stop = set(), threading.Event()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         asking = pool.submit(ask)
         try:
