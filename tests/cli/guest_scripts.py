@@ -38,6 +38,7 @@ def tryton_module(name):
 
 @pytest.fixture
 def guest(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(SHARED)  # guest.py imports some modules only when it needs them
     module = load(SHARED / "guest.py", "guest")
     for name in ("SEED", "PUBLIC", "DONE", "SAID", "LAN", "CA_SOURCE", "CA_BUNDLE", "OWED", "ANSWERS", "LOCALTIME", "TIMEZONE"):
         monkeypatch.setattr(module, name, str(tmp_path / name))
