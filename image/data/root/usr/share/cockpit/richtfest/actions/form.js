@@ -20,7 +20,7 @@ import { fileInput, openDialog } from "./dialog.js";
  */
 
 const LISTS = ["texts", "names", "paths"];
-const LONG_TEXTS = ["compose", "stack", "lines"];
+const LONG_TEXTS = ["compose", "stack", "manifests", "lines"];
 const STRUCTURES = ["accounts", "shares", "variables", "values", "files"];
 const BOOLEANS = ["bool", "boolean", "switch"];
 
