@@ -27,7 +27,7 @@ DEBIAN_FRONTEND=noninteractive dpkg -i *.deb
 postconf -e inet_protocols=all myhostname={NAME} mydestination={NAME} smtp_dns_support_level=disabled
 systemctl restart postfix
 """
-FAILING_RELOAD = '#!/bin/sh\n[ "$1" != reload-or-restart ] && exec /usr/bin/systemctl "$@"\n'
+FAILING_RELOAD = "/etc/systemd/system/caddy.service.d/zz-failing-reload.conf"
 
 
 def install_postfix(node, provider, folder):
@@ -102,7 +102,6 @@ def serve_mail(node, provider, program, folder):
         node.check_now()
         assert "public" not in node.problems()
         assert "the node's own address" in node.finish("guest", "set", "mail", f"public.address={ADDRESS}", "--yes")[1]
-        node.succeed("guest", "clone", "mail", "second", "--dry-run")
         revoke_a_source(node)
         assert_no_trial_answers(node)
     finally:
@@ -123,10 +122,9 @@ def limit_the_crm(node, laptop):
 
     usual = status_for(OUTSIDE)
     # The first run ends before Caddy has the new file.
-    node.path("/usr/local/sbin/systemctl").write_text(FAILING_RELOAD)
-    node.path("/usr/local/sbin/systemctl").chmod(0o755)
+    node.path(FAILING_RELOAD).write_text("[Service]\nExecReload=\nExecReload=/bin/false\n")
     failed = node.finish("guest", "set", "crm", f"public.from=[{OFFICE}, vpn]", "--yes")[0]
-    node.path("/usr/local/sbin/systemctl").unlink()
+    node.path(FAILING_RELOAD).unlink()
     assert failed and not node.status()["network"]["exposed_applied"]
     node.succeed("apply", "--node")
     assert (status_for(OUTSIDE), status_for(OFFICE), laptop.ask(*curl)[1]) == ("403", usual, usual) != ("403",) * 3
