@@ -168,6 +168,8 @@ cockpit.locale({
         "Storage links": "Speichernetze",
         "Internet": "Internet",
         "Public ports": "Öffentliche Ports",
+        "The public ports do not work": "Die öffentlichen Ports funktionieren nicht",
+        "Storage link $0 does not work": "Speichernetz $0 funktioniert nicht",
         "For its public hostname and ports": "Für den öffentlichen Hostnamen und die Ports",
         "Own IPv4 address": "Eigene IPv4-Adresse",
         "Own IPv6 address": "Eigene IPv6-Adresse",
