@@ -15,6 +15,10 @@ from test_fleet import YES, offline, opened
 pytestmark = pytest.mark.core
 REST = f"rest:http://{SERVER}:8001"
 CLUSTER = "cluster: {id: n5, nodes: [{id: n5, endpoint: 192.0.2.5}, {id: n6, endpoint: 192.0.2.6}]}\n"
+# Stopping the cluster's SSH service would not last: the sync timer starts it again.
+UNREACHABLE = """table inet test {
+    chain input { type filter hook input priority -10; tcp dport 7022 reject with tcp reset; }
+}"""
 
 
 @pytest.fixture(scope="module")
@@ -83,9 +87,9 @@ def test_an_admin_is_removed_from_a_cluster(fleet, cluster):
         message = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", status=3)["n6"]["message"]
     assert "leader" in message and "bernd.age" not in message
     assert [fleet.ssh("true", "bernd", number).returncode for number in (5, 6)] == [0, 255]
-    cluster[1].run("systemctl", "stop", "richtfest-cluster-ssh")
+    cluster[1].run("nft", "-f", "-", input=UNREACHABLE)
     fleet.station.run("remove-admin", "bernd", *YES, "--only=n5.yaml", "--except=n6", status=3)  # no majority
-    cluster[1].run("systemctl", "start", "richtfest-cluster-ssh")
+    cluster[1].run("nft", "delete", "table", "inet", "test")
     assert "Keep the account bernd locked" in cluster[0].run("richtfest", "apply", "--node").stdout
     assert fleet.ssh("true", "bernd", 5).returncode == 255
     rows = fleet.station.rows("remove-admin", "bernd", *YES, "--only=n[56]", "--wait=120", "--replace-secrets")
