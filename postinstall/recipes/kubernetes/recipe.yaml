@@ -61,6 +61,7 @@ ports:
   - {protocol: tcp, port: 6443, title: Kubernetes API, to: vpn}
 
 configure: [/usr/lib/richtfest/kubernetes-provision, "-"]
+after_restore: [/usr/lib/richtfest/kubernetes-restored]
 
 backup:
   paths: [/srv/kubernetes, /var/lib/etcd, /etc/kubernetes, /etc/richtfest]

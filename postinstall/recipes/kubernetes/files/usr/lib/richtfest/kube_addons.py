@@ -18,12 +18,13 @@ TEMPLATE = "/usr/lib/richtfest/kubernetes-addons.yaml"
 PASSWORDS = kube.STATE + "/passwords.json"
 SECRET = "richtfest-passwords"
 SYSTEM = "kube-system"
+ADMIN_PREFIX = "richtfest-admin-"
 
 
 def account_name(admin: str) -> str:
     """A user name may have characters that a ServiceAccount's must not."""
     plain = re.sub(r"[^a-z0-9]", "", admin) == admin
-    return "richtfest-admin-" + (admin if plain else "x-" + hashlib.sha256(admin.encode()).hexdigest()[:12])
+    return ADMIN_PREFIX + (admin if plain else "x-" + hashlib.sha256(admin.encode()).hexdigest()[:12])
 
 
 def account(admin: str) -> kube.Json:
