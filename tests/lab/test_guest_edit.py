@@ -5,6 +5,7 @@ import json
 import time
 
 import pytest
+import yaml
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.backup_node import HALT
@@ -127,6 +128,18 @@ def test_resize_and_clone_update_the_profile(node):
     assert "guest delete twin" in edit(node, "guest remove twin --accept-risks") and stored(node) == before
     assert "still has its disks" in richtfest(node, "guest clone box twin", check=False) and stored(node) == before
     assert stored(node).endswith(COMMENT)
+
+
+@pytest.mark.core
+def test_a_clone_is_not_public_but_keeps_the_allowed_sources(node):
+    before = stored(node)
+    public = "public: {address: 203.0.113.25, dns_name: mail.test.example, ports: [tcp/25], from: [198.51.100.77]}"
+    node.path(f"{STATE}/profile.yaml").write_text(before.replace("name: box,", f"name: box, {public},"))
+    try:
+        guests = yaml.safe_load(document(node, "guest clone box copy --dry-run")["text"])["guests"]
+    finally:
+        node.path(f"{STATE}/profile.yaml").write_text(before)
+    assert guests[0]["public"]["ports"] == ["tcp/25"] and guests[-1]["public"] == {"from": ["198.51.100.77"]}
 
 
 @pytest.mark.core
