@@ -3,16 +3,13 @@
 
 import json
 import os
-import shutil
 
 import pytest
 
 from richtfest_lab.benches.container import wait_for
-from richtfest_lab.errors import LabMissing
 from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.container_node import POOL, STATE
-from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, REPOSITORY, Site
-from richtfest_lab.suite import LOGS
+from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, REPOSITORY, opened_site
 
 BACKUP = f"backup: {{repository: '{REPOSITORY}', test: never}}\n"
 GUEST = ("  - {{name: {}, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, "
@@ -22,15 +19,8 @@ HALT = b"\xfa\xf4\xeb\xfd".ljust(510, b"\0") + b"\x55\xaa"
 
 @pytest.fixture
 def site():
-    folder = os.path.join(LOGS, "cluster-recovery")
-    shutil.rmtree(folder, ignore_errors=True)
-    try:
-        with Site() as made:
-            made.open(folder)
-            yield made
-    except LabMissing as missing:
-        pytest.skip(str(missing))
-    shutil.rmtree(folder)
+    with opened_site("cluster-recovery") as made:
+        yield made
 
 
 def richtfest(node, *words, **options):

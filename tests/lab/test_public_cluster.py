@@ -1,18 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A public guest in a cluster of two containers, with their own units, the real mesh and an emulated Debian guest."""
 
-import shutil
 import subprocess
 
 import pytest
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients.laptop import Laptop
-from richtfest_lab.errors import LabMissing
 from richtfest_lab.native.bench import add_images
 from richtfest_lab.network.wireguard import use_wireguard_go
-from richtfest_lab.nodes.container_site import SERVER, Site
-from richtfest_lab.suite import LOGS
+from richtfest_lab.nodes.container_site import SERVER, opened_site
 
 pytestmark = pytest.mark.long
 OWN, HOST = "192.0.2.25", "wiki.test.example"
@@ -29,15 +26,8 @@ guests:
 
 @pytest.fixture
 def site():
-    folder = f"{LOGS}/public-cluster"
-    shutil.rmtree(folder, ignore_errors=True)
-    try:
-        with Site() as made:
-            made.open(folder)
-            yield made
-    except LabMissing as missing:
-        pytest.skip(str(missing))
-    shutil.rmtree(folder)
+    with opened_site("public-cluster") as made:
+        yield made
 
 
 def richtfest(node, *words):

@@ -12,12 +12,17 @@ import shlex
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator
+
+import pytest
 
 from richtfest_lab import host
 from richtfest_lab.benches.container import Container, copy_tree, ip, node_root, source_tree, wait_for
+from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import ARRAYS, POOL, STATE
+from richtfest_lab.suite import LOGS
 
 RELEASE = os.path.join(host.TOP, "build/releases/cb1405d8")
 RELEASE_PROGRAM = f"{RELEASE}/build/richtfest"
@@ -117,3 +122,17 @@ class Site(contextlib.ExitStack):
                        env={"PATH": f"{self.folder}/restic-bin:{os.environ['PATH']}"})
         node.make_automatic()
         return node
+
+
+@contextlib.contextmanager
+def opened_site(name: str) -> Iterator[Site]:
+    """For a fixture, which it skips if the host lacks something."""
+    folder = os.path.join(LOGS, name)
+    shutil.rmtree(folder, ignore_errors=True)
+    try:
+        with Site() as site:
+            site.open(folder)
+            yield site
+    except LabMissing as missing:
+        pytest.skip(str(missing))
+    shutil.rmtree(folder)
