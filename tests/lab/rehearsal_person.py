@@ -4,7 +4,10 @@
 import contextlib
 import re
 
+import pytest
+
 from rehearsal_office import TEXT
+from richtfest_lab.clients.tryton import Refused
 from richtfest_lab.nodes.customer import WITHOUT_NEXTCLOUD
 
 
@@ -81,3 +84,18 @@ def follow_one_person(node, office, folder):
         assert (newcomer.read("Drives/Home/offer.txt"), newcomer.read("notes.txt")) == (None, None)
     assert newcomer.crm_employee() != employee and newcomer.previous_version("offer.txt") is None
     assert WITHOUT_NEXTCLOUD or "plan.txt" not in newcomer.cloud().listing()
+
+
+def import_a_spreadsheet(node, office, tmp_path):
+    node.path("/run/staff.csv").write_text("Benutzername;Vorname;Gruppen\r\njoerg;Jörg;crm-users,Büro\r\nanna;;\r\n"
+                                           "ts-users;;\r\n", "cp1252")
+    code, output = node.finish("user", "import", "/run/staff.csv")
+    assert code == 1 and "staff.csv:4: invalid" in output
+    result = node.json("user", "import", "--skip-invalid", "/run/staff.csv")
+    assert (result["existing"], result["groups"]) == (["anna"], ["Büro"])
+    office.choose_password("joerg", result["created"][0]["password"], tmp_path)
+    session = office.crm("joerg")
+    office.choose_password("joerg", node.json("user", "reset", "joerg")["password"], tmp_path)
+    with pytest.raises(Refused):
+        session.call("model.res.user.get_preferences", True, {})
+    office.crm("joerg")

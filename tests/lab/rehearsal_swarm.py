@@ -1,14 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A manager and a worker that serve one stack; for test_swarm.py and the rehearsal."""
 
-import concurrent.futures
-import contextlib
 import json
 import re
-import threading
 
 from richtfest_lab.benches.container import wait_for
-from richtfest_lab.errors import LabError
+from richtfest_lab.clients.visitor import answer
 from richtfest_lab.native.bench import add_images, set_native
 from richtfest_lab.network.registry import IMAGE, registry
 from richtfest_lab.nodes.container_node import STATE
@@ -50,30 +47,7 @@ def guests(version):
 
 def answers(site):
     """What six requests return, such as {"v1 app1", "v1 app2"}."""
-    def one():
-        with contextlib.suppress(LabError):
-            page = site.ask("GET", "/")
-            return page.text.strip() if page.status == 200 else f"status {page.status}"
-        return "no answer"
-
-    return {one() for _ in range(6)}
-
-
-@contextlib.contextmanager
-def under_load(site):
-    """Yields the set of all answers until the block ends."""
-    def ask():
-        while not stop.wait(2):
-            seen.update(answers(site))
-
-    seen, stop = set(), threading.Event()
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        asking = pool.submit(ask)
-        try:
-            yield seen
-        finally:
-            stop.set()
-        asking.result()
+    return {answer(site) for _ in range(6)}
 
 
 def without_routing_mesh(guest):
@@ -109,7 +83,7 @@ def serve_a_stack(node, site, program):
             node.succeed("apply", "--node")
             wait_for(lambda: node.in_guest("app2", "docker", "ps", "--quiet", "--filter=health=healthy").stdout,
                      "the worker's task", pause=1)
-        wait_for(lambda: {answer.split()[0] for answer in answers(site)} == {"v1"}, "the stack", pause=1)
+        wait_for(lambda: {text.split()[0] for text in answers(site)} == {"v1"}, "the stack", pause=1)
         assert node.guest("app2")["joins"] == "app1" and node.guest("app2")["healthy"]
     finally:
         for name in ("app1", "app2"):

@@ -1,21 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The recipe `kubernetes` in a QEMU guest of a node in a container. The tests are one story."""
 
-import concurrent.futures
-import contextlib
 import hashlib
 import json
 import socket
 import tarfile
-import threading
 
 import pytest
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients.laptop import Laptop
+from richtfest_lab.clients.visitor import under_load
 from richtfest_lab.inputs.conda_copies import CondaCopies
 from richtfest_lab.nodes.container_node import ADDRESS, STATE, in_network
-from richtfest_lab.nodes.kubernetes_node import GUEST, GUEST_ADDRESS, SECONDS, application, running_cluster
+from richtfest_lab.nodes.kubernetes_node import (GUEST, GUEST_ADDRESS, SECONDS, SHORTEN_CERTIFICATE, application,
+                                                 running_cluster)
 
 pytestmark = pytest.mark.long
 TEXT = "written before the backup"
@@ -33,19 +32,29 @@ def cluster(program):
     yield from running_cluster("kubernetes", program, CondaCopies(), application("v1", REMOVED))
 
 
+def get_kubeconfig(cluster, file):
+    file.write_text(cluster.run("runuser", "-u", "anna", "--", "sh", "-c", "sudo richtfest-kubeconfig"))
+
+
 @pytest.fixture(scope="module")
-def kubectl(cluster, tmp_path_factory):
+def kubeconfig(cluster, tmp_path_factory):
+    get_kubeconfig(cluster, file := tmp_path_factory.mktemp("laptop") / "kubeconfig")
+    return file
+
+
+@pytest.fixture(scope="module")
+def kubectl(cluster, kubeconfig):
     """On the admin's laptop, through the VPN."""
     def run(*words, check=True):
-        status, output = laptop.ask(program, f"--kubeconfig={file}", f"--cache-dir={folder}/cache", *words, timeout=600)
+        status, output = laptop.ask(program, f"--kubeconfig={kubeconfig}", f"--cache-dir={folder}/cache", *words,
+                                    timeout=600)
         assert status == 0 or not check, output
         return output.strip()
 
-    folder = tmp_path_factory.mktemp("laptop")
+    folder = kubeconfig.parent
     with tarfile.open(CondaCopies().archive("kubernetes")) as archive:
         archive.extract("kubernetes/server/bin/kubectl", folder)
-    program, file = folder / "kubernetes/server/bin/kubectl", folder / "kubeconfig"
-    file.write_text(cluster.run("runuser", "-u", "anna", "--", "sh", "-c", "sudo richtfest-kubeconfig"))
+    program = folder / "kubernetes/server/bin/kubectl"
     with Laptop(cluster.node.run("richtfest", "vpn", "show", "laptop").stdout, None, folder,
                 cluster.node.world) as laptop:
         yield run
@@ -53,23 +62,6 @@ def kubectl(cluster, tmp_path_factory):
 
 def write(kubectl, text):
     kubectl("exec", "deployment/web", "--", "sh", "-c", f"echo {text} >/site/data/note && busybox sync")
-
-
-@contextlib.contextmanager
-def under_load(cluster):
-    """Yields the set of the answers' first words until the block ends."""
-    def ask():
-        while not stop.wait(1):
-            seen.add(cluster.page().split()[0])
-
-    seen, stop = set(), threading.Event()
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        asking = pool.submit(ask)
-        try:
-            yield seen
-        finally:
-            stop.set()
-        asking.result()
 
 
 def test_the_deployment_has_its_password_and_no_log_has_it(cluster):
@@ -92,7 +84,7 @@ def test_the_api_is_open_only_to_the_vpn_and_pods_find_services(cluster, kubectl
 
 def test_no_request_fails_during_a_rolling_update_which_removes_objects_but_no_data(cluster, kubectl):
     write(kubectl, TEXT)
-    with under_load(cluster) as seen:
+    with under_load(lambda: cluster.page().split()[:1], 1) as seen:
         output = cluster.apply(application("v2"))
         wait_for(lambda: len(kubectl("get", "pods", "--output=name").split()) == 1, "the old pod's end", SECONDS, 5)
     assert seen == {"v1", "v2"} and cluster.page("/data/note") == TEXT
@@ -115,8 +107,7 @@ def test_the_data_survives_a_reboot_which_renews_expiring_certificates(cluster):
         return cluster.node.in_guest(GUEST, "openssl", "x509", "-checkend", "604800", "-in",
                                      "/etc/kubernetes/pki/apiserver.crt", check=False).returncode
 
-    cluster.run("sh", "-ec", "cd /etc/kubernetes/pki; openssl x509 -in apiserver.crt -CA ca.crt -CAkey ca.key -days 2 "
-                             "-out short.crt; mv short.crt apiserver.crt")
+    cluster.run("sh", "-ec", SHORTEN_CERTIFICATE)
     assert "apiserver.crt expires in 1 days" in cluster.failing()["certificates"] and expires_within_a_week()
     boot = cluster.run("cat", "/proc/sys/kernel/random/boot_id")
     cluster.richtfest("guest", "reboot", GUEST)
@@ -127,12 +118,14 @@ def test_the_data_survives_a_reboot_which_renews_expiring_certificates(cluster):
 
 @pytest.fixture(scope="module")
 def ruined(cluster, kubectl):
-    """After its backup. The guest is off, so that the restore test does not share the host's processors with it."""
+    """After its backup, with a revoked kubeconfig. The guest is off, so that the restore test has the processors."""
     cluster.node.run("richtfest", "backup", "login", input="")
     cluster.richtfest("backup", "run", GUEST)
     write(kubectl, "ruined")
     assert cluster.page("/data/note") == "ruined"
     kubectl("delete", "service", "web")
+    cluster.run("richtfest-kubeconfig", "--revoke", "anna")
+    wait_for(lambda: "Unauthorized" in kubectl("get", "nodes", check=False), "the token cache to expire", pause=5)
     cluster.richtfest("guest", "shutdown", GUEST)
 
 
@@ -143,10 +136,13 @@ def test_the_restore_test_passes(cluster, ruined):
         record["success"]["probes"])
 
 
-def test_a_restore_brings_back_the_volume_and_the_objects(cluster, ruined):
+def test_a_restore_brings_back_the_volume_and_the_objects_but_no_revoked_access(cluster, kubectl, kubeconfig, ruined):
     cluster.richtfest("backup", "restore", GUEST)
     cluster.richtfest("apply", "--node")
     assert cluster.page("/data/note") == TEXT
+    assert "Unauthorized" in kubectl("get", "nodes", check=False)
+    get_kubeconfig(cluster, kubeconfig)
+    assert "web" in kubectl("get", "services")
 
 
 def test_a_refused_manifest_changes_nothing(cluster, kubectl):
@@ -158,13 +154,7 @@ def test_a_refused_manifest_changes_nothing(cluster, kubectl):
 
 def test_a_renamed_application_takes_over_the_node_port_and_the_volume(cluster, kubectl):
     settings = application("v2")
-    output = cluster.apply(settings | {"manifests": settings["manifests"].replace(": web}", ": shop}")})
-    assert output.index("deleted Deployment default/web") < output.index("deleted Service default/web")
+    cluster.apply(settings | {"manifests": settings["manifests"].replace(": web}", ": shop}")})
+    assert [line.split("-")[0] for line in cluster.page("/data/log").splitlines()[-2:]] == ["stop web", "start shop"]
     assert cluster.page().startswith("v2 shop-") and cluster.page("/data/note") == TEXT
     assert "web" not in kubectl("get", "pods,services", "--output=name")
-
-
-def test_a_revoked_kubeconfig_is_refused(cluster, kubectl):
-    kubectl("get", "nodes")
-    cluster.run("richtfest-kubeconfig", "--revoke", "anna")
-    wait_for(lambda: "Unauthorized" in kubectl("get", "nodes", check=False), "the token cache to expire", pause=5)

@@ -21,10 +21,11 @@ from rehearsal_emulated import emulated, roll_back_the_controller, send_a_large_
 from rehearsal_fleet import manage_from_a_workstation
 from rehearsal_import import import_and_retire
 from rehearsal_keytab import repair_the_keytab
+from rehearsal_kubernetes import deploy_to_kubernetes
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
                               assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
                               failing_probes, kill_restore, restic, run_backup_timer)
-from rehearsal_person import follow_one_person
+from rehearsal_person import follow_one_person, import_a_spreadsheet
 from rehearsal_pool import move_the_drives
 from rehearsal_public import limit_the_crm, serve_mail
 from rehearsal_second_site import continue_at_second_site
@@ -315,18 +316,7 @@ def test_a_changed_mail_password_raises_an_alert(node, provider):
 
 
 def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
-    node.path("/run/staff.csv").write_text("Benutzername;Vorname;Gruppen\r\njoerg;Jörg;crm-users,Büro\r\nanna;;\r\n"
-                                           "ts-users;;\r\n", "cp1252")
-    code, output = node.finish("user", "import", "/run/staff.csv")
-    assert code == 1 and "staff.csv:4: invalid" in output
-    result = node.json("user", "import", "--skip-invalid", "/run/staff.csv")
-    assert (result["existing"], result["groups"]) == (["anna"], ["Büro"])
-    office.choose_password("joerg", result["created"][0]["password"], tmp_path)
-    session = office.crm("joerg")
-    office.choose_password("joerg", node.json("user", "reset", "joerg")["password"], tmp_path)
-    with pytest.raises(Refused):
-        session.call("model.res.user.get_preferences", True, {})
-    office.crm("joerg")
+    import_a_spreadsheet(node, office, tmp_path)
 
 
 def test_a_person_is_hired_renamed_and_retired_and_her_namesake_starts_empty(node, office, tmp_path):
@@ -535,6 +525,11 @@ def test_a_compose_file_is_published_under_its_hostname(node, office, program):
 
 def test_a_swarm_serves_a_stack(node, office, program):
     serve_a_stack(node, web.Site(STACK_HOST, office.site.port, office.site.authority), program)
+    assert_healthy(node)
+
+
+def test_kubernetes_serves_a_deployment_and_its_expiring_certificate_raises_an_alert(node, provider, office, program):
+    deploy_to_kubernetes(node, provider, office, program)
     assert_healthy(node)
 
 

@@ -8,9 +8,10 @@ import os
 
 import pytest
 
-from rehearsal_swarm import HOST, answers, guests, under_load
+from rehearsal_swarm import HOST, answers, guests
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import web
+from richtfest_lab.clients.visitor import under_load
 from richtfest_lab.native.bench import add_images
 from richtfest_lab.network.registry import registry
 from richtfest_lab.network.relay import relay
@@ -79,7 +80,7 @@ def test_the_stack_has_its_secret_and_no_log_has_that_or_the_token(node, site):
 
 
 def test_no_request_fails_during_a_rolling_update(node, site):
-    with under_load(site) as seen:
+    with under_load(lambda: answers(site), 2) as seen:
         applied(node, guests("v2"))
     assert {answer.split()[0] for answer in seen} == {"v1", "v2"}
     assert answers(site) == {"v2 app1", "v2 app2"} and site.ask("GET", "/page.txt").text == "Grüße from v2"

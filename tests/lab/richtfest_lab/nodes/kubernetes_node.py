@@ -9,7 +9,7 @@ from typing import Any
 
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.clients import web
-from richtfest_lab.errors import LabError
+from richtfest_lab.clients.visitor import answer
 from richtfest_lab.inputs.conda_copies import CondaCopies
 from richtfest_lab.native.bench import NAME_SERVER, QEMU, add_images
 from richtfest_lab.network.registry import IMAGE, registry
@@ -29,9 +29,9 @@ backup: {{repository: /srv/backup}}
 # The CPU features are those that cost the emulator most.
 COUNTING_QEMU = f"""#!/bin/sh
 case "$*" in
-*guest=*) exec {QEMU}.real "$@" -icount shift=0,sleep=on -cpu max,la57=off,pku=off,smap=off,erms=off,fsrm=off ;;
+*guest={GUEST}*) exec {QEMU}.plain "$@" -icount shift=0,sleep=on -cpu max,la57=off,pku=off,smap=off,erms=off,fsrm=off ;;
 esac
-exec {QEMU}.real "$@"
+exec {QEMU}.plain "$@"
 """
 # The web server runs without root, and serves the volume as /data.
 MANIFESTS = """\
@@ -60,7 +60,8 @@ spec:
               cd /site
               printf %%s "$APP_PASSWORD" | busybox sha256sum >digest
               echo "%(version)s $HOSTNAME" >index.html
-              trap exit TERM
+              echo "start $HOSTNAME" >>data/log
+              trap 'echo "stop $HOSTNAME" >>data/log; exit' TERM
               busybox httpd -f -p 8000 & wait
           readinessProbe: {httpGet: {port: 8000}, timeoutSeconds: 30}
           lifecycle: {preStop: {sleep: {seconds: 10}}}
@@ -72,12 +73,32 @@ kind: Service
 metadata: {name: web}
 spec: {type: NodePort, selector: {app: web}, ports: [{port: 80, targetPort: 8000, nodePort: 30080}]}
 """
+SHORTEN_CERTIFICATE = ("cd /etc/kubernetes/pki; cp apiserver.crt /root; openssl x509 -in apiserver.crt -CA ca.crt "
+                       "-CAkey ca.key -days 2 -out short.crt; mv short.crt apiserver.crt")
 
 
 def application(version: str, more: str = "") -> dict[str, Any]:
     """The guest's settings."""
     return {"host": HOST, "passwords": ["APP_PASSWORD"],
             "manifests": MANIFESTS % {"image": IMAGE, "version": version} + more}
+
+
+def guest_entry(settings: dict[str, Any]) -> dict[str, Any]:
+    """For the profile. The guest gets one core, because -icount emulates all in one thread."""
+    return {"name": GUEST, "recipe": "kubernetes", "cores": 1, "memory": "2 GB", "disk": "12 GB",
+            "address": GUEST_ADDRESS, "settings": settings}
+
+
+@contextlib.contextmanager
+def counting_instructions(node: ContainerNode) -> Iterator[None]:
+    """GUEST starts with -icount during the block."""
+    node.path(QEMU).rename(node.path(f"{QEMU}.plain"))
+    node.path(QEMU).write_text(COUNTING_QEMU)
+    node.path(QEMU).chmod(0o755)
+    try:
+        yield
+    finally:
+        node.path(f"{QEMU}.plain").rename(node.path(QEMU))
 
 
 class Cluster:
@@ -91,10 +112,7 @@ class Cluster:
         return output
 
     def apply(self, settings: dict[str, Any], code: int = 0) -> str:
-        """The guest gets one core, because -icount emulates all in one thread."""
-        guest = {"name": GUEST, "recipe": "kubernetes", "cores": 1, "memory": "2 GB", "disk": "12 GB",
-                 "address": GUEST_ADDRESS, "settings": settings}
-        self.node.configure(f"{NODE}guests: {json.dumps([guest])}\n")
+        self.node.configure(f"{NODE}guests: {json.dumps([guest_entry(settings)])}\n")
         return self.richtfest("apply", "--node", code=code)
 
     def run(self, *argv: str) -> str:
@@ -111,19 +129,13 @@ class Cluster:
 
     def page(self, path: str = "/") -> str:
         """Through the node's proxy."""
-        with contextlib.suppress(LabError):
-            page = web.Site(HOST, self._https, self.node.stored(f"{STATE}/ca/ca.pem")).ask("GET", path)
-            return str(page.text.strip()) if page.status == 200 else f"status {page.status}"
-        return "no answer"
+        return answer(web.Site(HOST, self._https, self.node.stored(f"{STATE}/ca/ca.pem")), path)
 
 
 def running_cluster(name: str, program: str, copies: CondaCopies, settings: dict[str, Any]) -> Iterator[Cluster]:
     """The body of a fixture. The node reaches no registry but that of the application, and only at the first boot."""
     def prepare(node: ContainerNode) -> None:
         use_wireguard_go(node)
-        node.install(f"{node.lower}{QEMU}", f"{QEMU}.real")
-        node.stored(QEMU).write_text(COUNTING_QEMU)
-        node.stored(QEMU).chmod(0o755)
         for path, text in NAME_SERVER.items():
             node.stored(path).write_text(text)
         add_images(node, program, ["kubernetes"], copies)
@@ -131,7 +143,7 @@ def running_cluster(name: str, program: str, copies: CondaCopies, settings: dict
     for node in running_node(os.path.join(LOGS, name), program, prepare):
         ip("-n", node.world, "link", "set", "lo", "up")
         node.apply(NODE + "guests: [{name: waits, recipe: custom, settings: {health: running}}]\n")  # creates the CA
-        with relay(node.world, ADDRESS, 443) as https:
+        with relay(node.world, ADDRESS, 443) as https, counting_instructions(node):
             cluster = Cluster(node, https)
             with registry(node):
                 cluster.apply(settings)
