@@ -358,19 +358,21 @@ char *rf_isolation_text(const rf_node_model *model)
  * otherwise (arp(7), proxy_delay). */
 static const struct {
     const char *name; /* below net.ipv4 */
-    char value;
-} switches[] = {{"ip_forward", '1'},
-                {"conf.all.send_redirects", '0'},
-                {"conf." RF_NETWORK_BRIDGE ".send_redirects", '0'},
-                {"conf." RF_NETWORK_BRIDGE ".proxy_arp_pvlan", '1'},
-                {"neigh." RF_NETWORK_BRIDGE ".proxy_delay", '0'}};
+    const char *value;
+} switches[] = {{"ip_forward", "1"},
+                {"conf.all.send_redirects", "0"},
+                {"conf." RF_NETWORK_BRIDGE ".send_redirects", "0"},
+                {"conf." RF_NETWORK_BRIDGE ".proxy_arp_pvlan", "1"},
+                {"neigh." RF_NETWORK_BRIDGE ".proxy_delay", "0"},
+                /* New connections to a guest that a snapshot pauses fail after 30 seconds instead of 8. */
+                {"neigh." RF_NETWORK_BRIDGE ".ucast_solicit", "25"}};
 
 /* "-": udev applies the file again to every interface that appears, so it may be absent when the node boots (systemd-sysctl(8)). */
 char *rf_isolation_sysctl(void)
 {
     char *text = rf_strdup("# Written by richtfest: the node routes between the guests, whose ports are isolated.\n");
     for (size_t i = 0; i < RF_COUNT(switches); i++)
-        rf_append(&text, "-net.ipv4.%s = %c\n", switches[i].name, switches[i].value);
+        rf_append(&text, "-net.ipv4.%s = %s\n", switches[i].name, switches[i].value);
     return text;
 }
 
@@ -388,7 +390,7 @@ static bool switched(const rf_node_model *model)
     bool all = true;
     for (size_t i = 0; i < RF_COUNT(switches); i++) {
         rf_autofree char *path = switch_path(model, i), *value = rf_read_line(path);
-        all = all && value && value[0] == switches[i].value;
+        all = all && rf_same(value, switches[i].value);
     }
     return all;
 }
@@ -411,10 +413,10 @@ static enum rf_probe isolation_probe(struct rf_step_env *env, const void *arg, r
     return taught < 0 ? RF_PROBE_ERROR : taught ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
-static int set_switch(const char *path, char value, rf_error **err)
+static int set_switch(const char *path, const char *value, rf_error **err)
 {
-    rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
-    if (fd < 0 || write(fd, &value, 1) != 1)
+    rf_autofd int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+    if (fd < 0 || write(fd, value, strlen(value)) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot set %s", path);
     return 0;
 }

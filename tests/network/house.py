@@ -91,7 +91,7 @@ class House:
 
     def sysctl(self):
         for line in (GOLDEN / "richtfest-guests-sysctl.conf").read_text().splitlines():
-            match = re.match(r"-?(net\.[^ ]+) = (.)", line)
+            match = re.match(r"-?(net\.[^ ]+) = (.+)", line)
             if match:
                 path = "/proc/sys/" + match.group(1).replace(".", "/")
                 run("ip", "netns", "exec", self.node, "sh", "-c", f"echo {match.group(2)} >{path}")

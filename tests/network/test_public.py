@@ -4,6 +4,7 @@
 import copy
 import os
 import socket
+import threading
 
 import pytest
 
@@ -91,6 +92,20 @@ def test_the_nodes_ports_also_work_at_the_address_that_its_names_have_inside(ser
         assert server.call(client, NODE, 8443) == "shop:8443 sees 192.0.0.8"
     assert server.call("peer", NODE, 2222) == f"shop:22 sees {PEER}"
     assert server.answering([("dc1", NODE, 2222), ("dc1", NODE, 25)]) == []
+
+
+def test_a_connection_waits_for_a_guest_that_a_snapshot_pauses(server):
+    """With the kernel's defaults, it fails after eight seconds, when ARP gives up."""
+    assert server.call("node", GUESTS["crm"], 25)
+    server.sh("node", f"ip neighbour change {GUESTS['crm']} dev virbr-guests nud stale")
+    server.sh("crm", "nft 'add table netdev pause; "
+                     "add chain netdev pause nic { type filter hook ingress device eth0 priority 0; policy drop; }'")
+    resume = threading.Timer(14, server.sh, ("crm", "nft delete table netdev pause"))
+    resume.start()
+    try:
+        assert server.call("node", GUESTS["crm"], 25, seconds=60) == f"crm:25 sees {NODE}"
+    finally:
+        resume.join()
 
 
 def test_a_guest_has_only_its_own_ipv6_address(server):

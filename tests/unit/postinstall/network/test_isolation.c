@@ -151,6 +151,7 @@ static void make_switches(const struct fixture *fixture)
     fixture_write(fixture, SWITCHES RF_NETWORK_BRIDGE "/send_redirects", "1\n", 0644);
     fixture_write(fixture, SWITCHES RF_NETWORK_BRIDGE "/proxy_arp_pvlan", "0\n", 0644);
     fixture_write(fixture, NEIGHBOURS RF_NETWORK_BRIDGE "/proxy_delay", "80\n", 0644);
+    fixture_write(fixture, NEIGHBOURS RF_NETWORK_BRIDGE "/ucast_solicit", "3\n", 0644);
 }
 
 static void it_is_written_loaded_and_switched_on(void **state)
