@@ -7,6 +7,7 @@
 #include "postinstall/model/ipv6.h"
 #include "postinstall/model/record.h"
 #include "postinstall/network/public_rules.h"
+#include "postinstall/network/udp_flows.h"
 #include "postinstall/uplink/net_state.h"
 #include "profiles/schema/public.h"
 
@@ -176,27 +177,8 @@ static void forget_changed_sources(rf_runner *runner, const json_t *from, const 
     }
 }
 
-/* Only this port's: a revoked client's entry must stay, or the guest's next datagram would open the flow again. The
- * flows of a large range, such as RTP, end by themselves. */
-static void forget_former_target(rf_runner *runner, const char *forward)
-{
-    enum { PORTS_MAX = 16 };
-    rf_autofree char *address = rf_format("%.*s", (int)strcspn(forward, " "), forward);
-    const char *ports = strchrnul(forward, ' ');
-    rf_autofree char *text = rf_format("%.*s", (int)strcspn(ports + (*ports != '\0'), " "), ports + (*ports != '\0'));
-    const struct rf_port_span span = rf_port_span(text);
-    for (unsigned port = span.first; span.protocol && span.last - span.first < PORTS_MAX && port <= span.last; port++) {
-        rf_autofree char *number = rf_format("%u", port);
-        rf_run_argv(runner,
-                    RF_ARGV("conntrack", "--delete", "--proto", "udp", "--mark", RF_PUBLIC_MARK, "--orig-port-dst",
-                            number, rf_ip_family(address) ? "--orig-dst" : NULL, address),
-                    NULL);
-    }
-}
-
-/* A conntrack entry keeps its translation for as long as packets refresh it, which a SIP trunk does for ever. The
- * command fails if it finds no entry. */
-static void forget_translations(const struct sync *sync)
+/* Conntrack entries keep their translation after a change. Deleting fails if it finds no entry. */
+static int forget_translations(const struct sync *sync, rf_error **err)
 {
     rf_runner *runner = sync->runner;
     const bool front_moved = rf_json_string(sync->wanted, "front") && rf_json_string(sync->active, "front") &&
@@ -208,9 +190,10 @@ static void forget_translations(const struct sync *sync)
     }
     forget_changed_sources(runner, sync->wanted, sync->active);
     forget_changed_sources(runner, sync->active, sync->wanted);
-    for (size_t i = 0; sync->active && (text = text_at(sync->wanted, "udp", i)); i++)
-        if (!has_text(sync->active, "udp", text))
-            forget_former_target(runner, text);
+    const json_t *udp = json_object_get(sync->wanted, "udp");
+    if (!json_array_size(udp) || json_equal(udp, json_object_get(sync->active, "udp")))
+        return 0;
+    return rf_udp_flows_redirect(runner, sync->wanted, err);
 }
 
 /* The front unit's directory is still there while it stops, but its address is not. */
@@ -241,10 +224,10 @@ int rf_public_network_sync(const char *root, rf_runner *runner, rf_error **err)
     sync.active = active;
     withdraw(&sync);
     const int provided = provide(&sync, err);
-    forget_translations(&sync);
+    const int done = forget_translations(&sync, provided < 0 ? NULL : err) ?: provided;
     json_object_set_new(wanted, "holds", json_boolean(sync.holds));
-    rf_error **first = provided < 0 ? NULL : err;
-    return (wanted ? rf_record_save(in_effect, wanted, first) : rf_record_remove(in_effect, first)) < 0 ? -1 : provided;
+    rf_error **first = done < 0 ? NULL : err;
+    return (wanted ? rf_record_save(in_effect, wanted, first) : rf_record_remove(in_effect, first)) < 0 ? -1 : done;
 }
 
 char *rf_public_network_problem(const char *root, rf_runner *runner)

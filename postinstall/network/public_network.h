@@ -4,10 +4,11 @@
  * They follow RF_REC_PUBLIC and not the profile, so an edit that was not applied changes nothing at a boot or failover:
  *
  *   {"format": 1, "addresses": [the guests' own], "guests": [the public guests' private IPv4 addresses],
- *    "sources": ["PRIVATE PUBLIC", …], "udp": ["PUBLIC udp/PORTS to PRIVATE:PORT", …],
+ *    "sources": ["PRIVATE PUBLIC", …], "udp": [{"port", "target", "to", "address", "from"}, …],
  *    "front": the front role's address in a cluster, "router6": the node's address in the guests' IPv6 network}
  *
- * PUBLIC is "node" for the node's addresses, and PORT is 0 if the guest's ports are the same.
+ * PUBLIC is "node" for the node's addresses. "udp" has an entry for each family and source of a port. "address" is
+ * absent for the node's addresses, "from" for everyone, and "to" is 0 if the guest's ports are the same.
  */
 #pragma once
 

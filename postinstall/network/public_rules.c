@@ -85,8 +85,6 @@ static void append_mesh_forward(char **text, const rf_node_model *model, const c
     rf_autofree char *networks = inside(model), *own = own_addresses(model, RF_IPV4);
     rf_autofree char *in = rf_format("ip daddr { %s } ip saddr != { %s }", guests, networks);
     rf_autofree char *out = rf_format("ip saddr { %s } ip daddr != { %s }", guests, networks);
-    /* A new front must not take a connection to a public port for an outgoing one, which no revocation would end. */
-    rf_append(text, "        " OUTSIDE " %s ct state new " RF_TCP_REPLY " reject with tcp reset\n", out);
     rf_append(text,
               "        iifname " MESH " oifname " BRIDGE " %s accept\n"
               "        iifname " BRIDGE " oifname " MESH " %s goto outward\n"
@@ -100,11 +98,25 @@ static void append_mesh_forward(char **text, const rf_node_model *model, const c
                   own, own);
 }
 
+/* A new front or a rebooted node must not take a connection to a public port for an outgoing one, which no revocation
+ * would end. */
+static void append_unknown_connections(char **text, const rf_node_model *model)
+{
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++)
+        for (enum rf_family family = RF_IPV4; family <= RF_IPV6; family <<= 1) {
+            rf_autofree char *address = private_address(guest, family);
+            if (rf_public_families(model->profile, guest->asked) & family)
+                rf_append(text, "        " OUTSIDE " %s saddr %s ct state new " RF_TCP_REPLY " reject with tcp reset\n",
+                          nft_family(family), address);
+        }
+}
+
 /* The first rule is there without public guests too, for the connections of the last one. */
 void rf_public_rules_forward(char **text, const rf_node_model *model)
 {
     rf_autofree char *guests = routed_to_front(model);
     rf_append(text, "        ct mark " RF_PUBLIC_MARK " goto public_connections\n");
+    append_unknown_connections(text, model);
     if (guests)
         append_mesh_forward(text, model, guests);
 }
@@ -127,6 +139,26 @@ static void append_hairpin(char **text, const rf_node_model *model)
         rf_append(text, rule, "ip6", network6, "ip6", "ip6");
 }
 
+static const char *numbers_of(const struct rf_public_port *port)
+{
+    return strchr(port->port, '/') + 1;
+}
+
+/* Another guest that sent from such a port of the node's address would receive that client's datagrams. */
+static void append_reserved_ports(char **text, const struct rf_node_guest *guest, enum rf_family family)
+{
+    const rf_profile *profile = guest->node->profile;
+    const struct rf_public *public = &guest->asked->public;
+    if (own_address(guest, family) || !(rf_public_families(profile, guest->asked) & family))
+        return;
+    rf_autofree char *address = private_address(guest, family), *network6 = rf_guest_network6(guest->node);
+    const char *ip = nft_family(family), *guests = family == RF_IPV4 ? profile->network.guests.subnet : network6;
+    for (size_t i = 0; i < public->ports_count; i++)
+        if (rf_starts_with(public->ports[i].port, "udp/"))
+            rf_append(text, "        %s saddr %s %s saddr != %s udp sport %s " OUTSIDE " masquerade fully-random\n", ip,
+                      guests, ip, address, numbers_of(&public->ports[i]));
+}
+
 void rf_public_rules_nat(char **text, const rf_node_model *model)
 {
     if (rf_profile_has_public(model->profile))
@@ -140,6 +172,9 @@ void rf_public_rules_nat(char **text, const rf_node_model *model)
             if (own)
                 rf_append(text, "        %s saddr %s%s " OUTSIDE " snat %s to %s\n", ip, source, except, ip, own);
         }
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++)
+        for (enum rf_family family = RF_IPV4; family <= RF_IPV6; family <<= 1)
+            append_reserved_ports(text, guest, family);
 }
 
 /* One port of a guest, for one address family and source. */
@@ -150,10 +185,10 @@ struct forward {
     const char *source; /* NULL: everyone */
 };
 
-typedef void forward_writer(char **text, const struct forward *forward);
+typedef void forward_writer(void *output, const struct forward *forward);
 
 /* One rule for each source, because nft refuses a set with overlapping networks. */
-static void append_forwards(char **text, const struct rf_node_guest *guest, enum rf_family family,
+static void append_forwards(void *output, const struct rf_node_guest *guest, enum rf_family family,
                             forward_writer *write)
 {
     const rf_profile *profile = guest->node->profile;
@@ -162,11 +197,11 @@ static void append_forwards(char **text, const struct rf_node_guest *guest, enum
         const struct rf_sources *sources = rf_public_sources(guest->asked, &public->ports[i]);
         struct forward forward = {guest, &public->ports[i], family, NULL};
         if (!sources->count)
-            write(text, &forward);
+            write(output, &forward);
         for (size_t k = 0; k < sources->count; k++) {
             forward.source = rf_same(sources->items[k], RF_SOURCE_VPN) ? profile->access.vpn.subnet : sources->items[k];
             if (rf_ip_family(forward.source) == family)
-                write(text, &forward);
+                write(output, &forward);
         }
     }
 }
@@ -181,12 +216,7 @@ static void append_addresses(char **text, const struct forward *forward, const c
         rf_append(text, "%s%s saddr %s ", prefix, ip, forward->source);
 }
 
-static const char *numbers_of(const struct rf_public_port *port)
-{
-    return strchr(port->port, '/') + 1;
-}
-
-static void write_translation(char **text, const struct forward *forward)
+static void write_translation(void *text, const struct forward *forward)
 {
     const struct rf_public_port *port = forward->port;
     const bool six = forward->family == RF_IPV6;
@@ -200,13 +230,29 @@ static void write_translation(char **text, const struct forward *forward)
         rf_append(text, "%s\n", target);
 }
 
-static void write_permission(char **text, const struct forward *forward)
+static void write_permission(void *text, const struct forward *forward)
 {
     const struct rf_public_port *port = forward->port;
     rf_autofree char *target = port->to ? rf_format("%u", port->to) : rf_strdup(numbers_of(port));
     append_addresses(text, forward, "ct original ");
     rf_append(text, "meta l4proto %s ct original proto-dst %s ct reply proto-src %s accept\n",
               rf_port_span(port->port).protocol, numbers_of(port), target);
+}
+
+static void write_udp_entry(void *list, const struct forward *forward)
+{
+    const struct rf_public_port *port = forward->port;
+    rf_autofree char *target = private_address(forward->guest, forward->family);
+    if (rf_starts_with(port->port, "udp/"))
+        json_array_append_new(list, json_pack("{s:s,s:s,s:i,s:s*,s:s*}", "port", port->port, "target", target, "to",
+                                              (int)port->to, "address", own_address(forward->guest, forward->family),
+                                              "from", forward->source));
+}
+
+void rf_public_udp_forwards(json_t *list, const struct rf_node_guest *guest)
+{
+    for (enum rf_family family = RF_IPV4; family <= RF_IPV6; family <<= 1)
+        append_forwards(list, guest, family, write_udp_entry);
 }
 
 /* Every packet is checked against the current profile. Deleting a revoked client's conntrack entry would not do: the

@@ -20,3 +20,6 @@ void rf_public_rules_input(char **text, const rf_node_model *model);
 void rf_public_rules_forward(char **text, const rf_node_model *model);
 void rf_public_rules_nat(char **text, const rf_node_model *model);
 void rf_public_rules_chains(char **text, const rf_node_model *model);
+
+/* Appends the guest's entries to "udp" of the record (postinstall/network/public_network.h). */
+void rf_public_udp_forwards(json_t *list, const struct rf_node_guest *guest);

@@ -5,6 +5,7 @@
 #include "postinstall/model/ipv6.h"
 #include "postinstall/network/front.h"
 #include "postinstall/network/public_network.h"
+#include "postinstall/network/public_rules.h"
 #include "postinstall/uplink/uplink.h"
 #include "profiles/schema/public.h"
 
@@ -46,11 +47,6 @@ static void append_to(json_t *record, const char *key, json_t *value)
     json_array_append_new(json_object_get(record, key), value);
 }
 
-static void add_udp(json_t *record, const char *address, const struct rf_public_port *port, const char *target)
-{
-    append_to(record, "udp", json_sprintf("%s %s to %s:%u", address, port->port, target, port->to));
-}
-
 static void add_guest(json_t *record, const struct rf_node_guest *guest)
 {
     const struct rf_public *public = &guest->asked->public;
@@ -63,12 +59,7 @@ static void add_guest(json_t *record, const struct rf_node_guest *guest)
         append_to(record, "addresses", json_string(public->address6));
         append_to(record, "sources", json_sprintf("%s %s", address6, public->address6));
     }
-    for (const struct rf_public_port *port = public->ports; port && port < public->ports + public->ports_count; port++)
-        if (rf_starts_with(port->port, "udp/")) {
-            add_udp(record, public->address ?: "node", port, guest->address);
-            if (public->address6)
-                add_udp(record, public->address6, port, address6);
-        }
+    rf_public_udp_forwards(json_object_get(record, "udp"), guest);
 }
 
 json_t *rf_public_record(const rf_node_model *model)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Public ports and addresses, IPv6 and storage links, with real packets through the generated rules."""
 
+import contextlib
 import copy
 import os
 import socket
@@ -43,6 +44,8 @@ def changed(server):
     """A copy of PUBLIC, which the test changes and applies."""
     yield copy.deepcopy(PUBLIC)
     server.apply(PUBLIC)
+    for guest in GUESTS:
+        server.configure_ipv6(guest)
 
 
 def test_the_guest_sees_the_clients_address(server):
@@ -152,9 +155,6 @@ def test_a_revoked_client_loses_its_connection_even_if_the_guest_speaks_first(se
     with pytest.raises(ConnectionResetError):
         revoked.sendall(b"?")
         revoked.recv(9)
-    server.apply(PUBLIC)
-    for guest in GUESTS:
-        server.configure_ipv6(guest)
 
 
 def test_udp_flows_follow_a_change(server, changed):
@@ -166,18 +166,48 @@ def test_udp_flows_follow_a_change(server, changed):
     assert server.call("client", PBX, 5060, source=VENDOR, udp=5062) == f"dc1:5060 sees {VENDOR}:5062"
 
 
-def test_a_new_udp_port_revives_no_revoked_flow(server, changed):
-    with server.connect("client", PBX, 5060, source=VENDOR, udp=5064)[0] as revoked:
-        changed["ts1"]["public"]["ports"][0]["from"] = [CLIENT]
+def send_from(server, guest, port, client):
+    """Returns what the client's socket receives of it, or None."""
+    (end,) = [end for end, name in server.server.names.items() if name == guest and end.getsockname()[1] == port]
+    address, client_port = client.getsockname()
+    end.sendto(b"secret", (f"::ffff:{address}", client_port))
+    client.settimeout(public.SILENCE_SECONDS)
+    with contextlib.suppress(TimeoutError):
+        return client.recv(9)
+    return None
+
+
+@pytest.mark.parametrize("source_port,guest,port", [(5064, "shop", "udp/9999"), (5065, "shop", "udp/5060"),
+                                                    (5066, "ts1", {"port": "udp/5060-5061", "from": [CLIENT]})])
+def test_a_new_udp_port_revives_no_revoked_flow(server, changed, source_port, guest, port):
+    with server.connect("client", PBX, 5060, source=VENDOR, udp=source_port)[0] as revoked:
+        del changed["ts1"]["public"]["ports"][0]
         server.apply(changed)
-        changed["shop"]["public"]["ports"].append("udp/9999")
+        changed[guest]["public"]["ports"].append(port)
         server.apply(changed)
-        (guests_end,) = [end for end, name in server.server.names.items()
-                         if name == "ts1" and end.getsockname()[1] == 5060]
-        guests_end.sendto(b"secret", (f"::ffff:{VENDOR}", 5064))
-        revoked.settimeout(public.SILENCE_SECONDS)
+        assert send_from(server, "ts1", 5060, revoked) is None
+
+
+@pytest.mark.parametrize("source_port,between", [(5067, []), (5068, [{}])], ids=["at once", "after the last guest"])
+def test_a_udp_range_moves_with_its_clients_even_if_the_former_guest_sends_first(server, changed, source_port, between):
+    ports = {"public": {"ports": ["udp/5060-5080"]}}
+    server.apply({"shop": ports})
+    with server.connect("client", ADDRESS, 5060, source=VENDOR, udp=source_port)[0] as client:
+        for guests in (*between, {"dc1": ports}):
+            server.apply(guests)
+        assert send_from(server, "shop", 5060, client) is None
+    assert server.call("client", ADDRESS, 5060, source=VENDOR, udp=source_port).startswith("dc1:5060 ")
+
+
+def test_a_connection_that_the_node_has_forgotten_does_not_go_on_as_an_outgoing_one(server):
+    """As after a reboot of the node with suspended guests. No revocation would end it."""
+    with server.connect("client", MAIL, 25)[0] as client:
+        (guests_end,) = [end for end in server.server.clients if end.getpeername()[1] == client.getsockname()[1]]
+        server.sh("node", "conntrack --flush")
+        guests_end.sendall(b"secret")
+        client.settimeout(public.SILENCE_SECONDS)
         with pytest.raises(TimeoutError):
-            revoked.recv(9)
+            client.recv(9)
 
 
 def test_a_link_stays_closed_while_it_is_in_effect(server, changed):
