@@ -33,6 +33,7 @@
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/uplink/bridge.h"
+#include "postinstall/uplink/links.h"
 #include "postinstall/uplink/uplink.h"
 #include "profiles/schema/public.h"
 
@@ -243,6 +244,26 @@ static void add_uplink(const rf_node_model *model, const json_t *facts, rf_plan 
     step->independent = true;
 }
 
+static void add_after_uplink(const rf_node_model *model, const struct rf_step_ops *ops, const char *whom, rf_plan *plan)
+{
+    rf_autofree char *id = rf_format("%s/links", ops->name);
+    struct rf_step *step =
+        rf_plan_add(plan, ops, model, RF_PHASE_NODE, id, "Remove the rules of former storage links for %s", whom);
+    step->lane = RF_LANE_UPLINK;
+    step->independent = true;
+}
+
+/* A former link's rules stay until the uplink's change can no longer be rolled back. */
+static void add_link_rules(const rf_node_model *model, const json_t *facts, rf_plan *plan)
+{
+    const json_t *uplink = json_object_get(facts, "uplink");
+    if (!rf_links_configured(uplink) || !rf_uplink_differs(model->profile, uplink))
+        return;
+    add_after_uplink(model, &rf_step_firewall, "the node", plan);
+    if (model->guests_count && !rf_json_true(facts, "pool_unmounted"))
+        add_after_uplink(model, &rf_step_isolation, "the guests", plan);
+}
+
 /* Before everything that downloads. The facts hold no digest of the settings, because those may include a password. */
 static void add_http_proxy(const rf_node_model *model, const json_t *facts, rf_plan *plan)
 {
@@ -357,6 +378,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     add_access(model, facts, plan);
     add_host(model, facts, plan);
     add_uplink(model, facts, plan);
+    add_link_rules(model, facts, plan);
     rf_upkeep_plan_add(model, facts, plan);
     add_bridges(model, facts, plan);
     add_lan_addresses(model, plan);

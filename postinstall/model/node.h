@@ -100,8 +100,7 @@ typedef struct rf_node_model {
     json_t *artefacts; /* what the images hold and lack (postinstall/guest/artefact.h); NULL: nobody knows */
     struct rf_node_bridge *bridges;
     size_t bridges_count;
-    char *uplink_settings; /* those in effect, which a rollback may have kept; or NULL */
-    rf_cluster *cluster;   /* NULL: a standalone node */
+    rf_cluster *cluster; /* NULL: a standalone node */
 } rf_node_model;
 
 /* What a model is made from beyond the profile; zeroes are a real node's values. */

@@ -170,7 +170,6 @@ rf_node_model *rf_node_model_new(const rf_profile *profile, const json_t *facts,
     model->profile = profile;
     model->root = rf_strdup(o->root ? o->root : "");
     model->uplink_mac = uplink_mac(profile, facts);
-    model->uplink_settings = rf_strdup(rf_json_string(json_object_get(facts, "uplink"), "settings"));
     model->room = rf_pool_room_new();
     model->libvirt = rf_libvirt_new(o->uri ? o->uri : RF_LIBVIRT_URI, o->patience);
     model->kvm = !rf_json_false(facts, "kvm");
@@ -216,7 +215,6 @@ void rf_node_model_free(rf_node_model *model)
     rf_pool_room_free(model->room);
     free(model->kvm_reason);
     free(model->uplink_mac);
-    free(model->uplink_settings);
     free(model->root);
     free(model);
 }

@@ -154,13 +154,19 @@ static void add_network(json_t *networks, const char *address)
 char *rf_links_networks(const rf_node_model *model)
 {
     rf_autojson json_t *networks = json_array();
+    rf_autouplinkfiles struct rf_uplink_files current = rf_uplink_files_read(model->root);
     char address[sizeof("255.255.255.255/32")];
     for (size_t i = 0; i < model->profile->network.links_count; i++)
         add_network(networks, model->profile->network.links[i].address);
-    for (const char *at = model->uplink_settings; at && (at = strstr(at, DESCRIBED)); at++)
+    for (const char *at = current.text[RF_FILE_SETTINGS]; at && (at = strstr(at, DESCRIBED)); at++)
         if (sscanf(at, DESCRIBED "%*s %18[0-9./]", address) == 1)
             add_network(networks, address);
     return rf_json_join(networks, ", ");
+}
+
+bool rf_links_configured(const json_t *uplink_facts)
+{
+    return strstr(rf_json_string(uplink_facts, "settings") ?: "", DESCRIBED) != NULL;
 }
 
 json_t *rf_links_json(const rf_profile *profile)

@@ -19,8 +19,11 @@ bool rf_links_keep_vlan(const struct rf_uplink_files *old, const struct rf_uplin
 int rf_links_check_nics(const rf_node_model *model, const struct rf_uplink_files *current, rf_error **err);
 
 /* "192.168.40.0/24, …" for the firewall, or NULL: the profile's links, and those in effect, which stay if a change is
- * rolled back. Pure; the caller frees it. */
+ * rolled back. The caller frees it. */
 char *rf_links_networks(const rf_node_model *model);
+
+/* Whether the node has any link, according to rf_uplink_facts(). Pure. */
+bool rf_links_configured(const json_t *uplink_facts);
 
 /* [{"name", "address", "vlan", "mtu", "mac"}, …], which the caller owns. Pure. */
 json_t *rf_links_json(const rf_profile *profile);

@@ -317,4 +317,4 @@ def test_storage_links_are_added_changed_rolled_back_and_removed(bench):
     assert "rfs-tagged has no carrier" in network_status(bench)["links"][0]["problem"]
     bench.plug(1)
     change(bench, links())
-    assert "192.168.4" not in bench.sh("ip -br address") and bench.reachable(ADDRESS)
+    assert "192.168.4" not in bench.sh("ip -br address; nft list ruleset") and bench.reachable(ADDRESS)

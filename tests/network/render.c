@@ -8,7 +8,6 @@
 #include "postinstall/network/public_network.h"
 #include "postinstall/network/public_step.h"
 #include "postinstall/network/routing.h"
-#include "postinstall/uplink/uplink_files.h"
 
 #include <stdio.h>
 
@@ -33,9 +32,7 @@ static int render(const char *path, const char *root, const char *member, rf_err
 {
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
-    rf_autouplinkfiles struct rf_uplink_files uplink = rf_uplink_files_read(root);
-    rf_autojson json_t *facts = member ? json_loads(cluster_facts, 0, NULL)
-                                       : json_pack("{s:{s:s*}}", "uplink", "settings", uplink.text[RF_FILE_SETTINGS]);
+    rf_autojson json_t *facts = member ? json_loads(cluster_facts, 0, NULL) : NULL;
     if (rf_profile_load(path, &profile, &problems, err) < 0)
         return -1;
     rf_autonodemodel rf_node_model *model =
