@@ -50,10 +50,10 @@ def is_due() -> bool:
     return os.path.exists(RENEWING) or min(renewable().values()) < RENEW_DAYS
 
 
-def restart_components() -> None:
+def restart_components(names: tuple[str, ...] = COMPONENTS) -> None:
     """The kubelet starts them again."""
     import kube_images
-    for name in COMPONENTS:
+    for name in names:
         labels = f'labels."io.kubernetes.container.name"=={name},labels."io.kubernetes.pod.namespace"==kube-system'
         for container in kube.run(*kube_images.CTR, "containers", "list", "--quiet", labels).split():
             with contextlib.suppress(kube.Failure):  # exited containers are listed too
