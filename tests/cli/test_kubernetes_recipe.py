@@ -114,6 +114,21 @@ def test_the_guest_reads_what_check_accepts(text, names):
     assert [f"{identity.namespace}/{identity.name}" for identity in module("kube_manifests").parse(text)] == names
 
 
+def test_a_stateful_set_with_claims_is_not_renamed(monkeypatch):
+    def stateful_set(name, **spec):
+        return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name, "namespace": "default"},
+                "spec": spec}
+
+    manifests, claims = module("kube_manifests"), {"volumeClaimTemplates": [{"metadata": {"name": "data"}}]}
+    old, new = stateful_set("db", **claims), stateful_set("db2", **claims)
+    monkeypatch.setattr(manifests, "recorded", lambda _: set(manifests.of_objects([old])))
+    monkeypatch.setattr(manifests.kube, "Api", lambda: types.SimpleNamespace(items=lambda _: [old]))
+    for objects in ([], [old, new], [stateful_set("cache")]):
+        manifests.refuse_renamed_stateful_sets("profile", manifests.of_objects(objects))
+    with pytest.raises(manifests.kube.Refused, match="db2 would start without the data of default/db"):
+        manifests.validate("profile", manifests.of_objects([new]))
+
+
 def test_the_passwords_reach_only_the_namespaces_that_use_them():
     addons = module("kube_addons")
     user = MAP.replace("a}", "a, namespace: shop}").replace("hunter2", "richtfest-passwords")

@@ -152,6 +152,13 @@ def test_a_refused_manifest_changes_nothing(cluster, kubectl):
     assert cluster.page().startswith("v2 ")
 
 
+def test_a_mistake_in_a_renamed_service_changes_nothing(cluster):
+    settings = application("v2")
+    manifests = settings["manifests"].replace(": web}", ": shop}").replace("30080}", "30080}, {port: 81}")
+    assert "spec.ports[1].name: Required" in cluster.apply(settings | {"manifests": manifests}, code=3)
+    assert cluster.page().startswith("v2 web-")
+
+
 def test_a_renamed_application_takes_over_the_node_port_and_the_volume(cluster, kubectl):
     settings = application("v2")
     cluster.apply(settings | {"manifests": settings["manifests"].replace(": web}", ": shop}")})

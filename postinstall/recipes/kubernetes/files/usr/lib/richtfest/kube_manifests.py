@@ -109,14 +109,39 @@ def node_ports(service: kube.Json) -> set[str]:
         return set()
 
 
-def port_transfers(name: str, manifests: Manifests) -> set[tuple[Identity, Identity]]:
-    """Pairs of a Service of this set that must give up a node port, and the Service that takes it."""
+def released_ports(name: str, manifests: Manifests) -> dict[Identity, set[str]]:
+    """By Service of this set, the node ports that it must give up because another one takes them."""
     wanted = {identity: node_ports(yaml.load(text, yaml.CBaseLoader)) for identity, text in manifests.items()
               if (identity.kind, identity.group) == ("Service", "")}
     held = {Identity("Service", "", item["metadata"]["namespace"], item["metadata"]["name"]): node_ports(item)
             for item in kube.Api().items("/api/v1/services")}
-    return {(holder, taker) for holder in recorded(name) & set(held) for taker in wanted
-            if (held[holder] - wanted.get(holder, set())) & wanted[taker]}
+    return {holder: ports for holder in recorded(name) & set(held)
+            if (ports := (held[holder] - wanted.get(holder, set())) & set().union(*wanted.values()))}
+
+
+def without_node_ports(identity: Identity, text: str, ports: set[str]) -> str:
+    """The API server refuses a port that is still allocated before it looks for other mistakes."""
+    if identity.kind != "Service" or not node_ports(yaml.load(text, yaml.CBaseLoader)) & ports:
+        return text
+    service = json.loads(kube.kubectl("create", "--dry-run=client", "--validate=false", "--output=json",
+                                      "--filename=-", given=text))
+    for port in service["spec"]["ports"]:
+        if isinstance(port.get("nodePort"), int) and str(port["nodePort"]) in ports:
+            del port["nodePort"]
+    return json.dumps(service)
+
+
+def refuse_renamed_stateful_sets(name: str, manifests: Manifests) -> None:
+    """A StatefulSet's name is part of the names of its claims."""
+    known = recorded(name)
+    added = [identity for identity, text in manifests.items()
+             if identity.kind == "StatefulSet" and identity not in known and "volumeClaimTemplates" in text]
+    for item in kube.Api().items("/apis/apps/v1/statefulsets") if added else ():
+        old = Identity("StatefulSet", "apps", item["metadata"]["namespace"], item["metadata"]["name"])
+        if old in known and old not in manifests and item["spec"].get("volumeClaimTemplates"):
+            raise kube.Refused(f"StatefulSet {added[0].name} would start without the data of {kube.name_of(item)}, "
+                               "which it replaces; keep the name and namespace, or remove the old one in an apply of "
+                               "its own")
 
 
 def recorded(name: str) -> set[Identity]:
@@ -135,26 +160,22 @@ def create(name: str, manifests: Manifests, *options: str) -> set[str]:
 
 def validate(name: str, manifests: Manifests) -> None:
     """If the API server refuses an object, no workload has changed."""
+    refuse_renamed_stateful_sets(name, manifests)
     first = {identity: manifests[identity] for identity in sorted(manifests) if identity.kind in PREREQUISITES}
     create(name, first)  # by kind, and so Namespaces before ServiceAccounts
     if definitions := [f"crd/{identity.name}" for identity in first if identity.kind == "CustomResourceDefinition"]:
         kube.kubectl("wait", "--for=condition=Established", "--timeout=5m", *definitions)
     switch_strategies(manifests)
-    takers = {taker for _, taker in port_transfers(name, manifests)}
-    server_side({identity: text for identity, text in manifests.items() if identity not in takers}, "--dry-run=server")
-    for taker in takers:
-        try:
-            server_side({taker: manifests[taker]}, "--dry-run=server")
-        except kube.Refused as error:
-            if "provided port is already allocated" not in str(error):
-                raise
+    ports = set().union(*released_ports(name, manifests).values())
+    server_side({identity: without_node_ports(identity, text, ports) for identity, text in manifests.items()},
+                "--dry-run=server")
 
 
 def apply(name: str, manifests: Manifests, spared: Manifests) -> None:
     """For valid manifests. `name` identifies the set, and `spared` belongs to another one."""
     departed = recorded(name) - set(manifests) - set(spared)
     stopped = {identity for identity in departed if identity.kind in WORKLOADS}  # a successor may use their volumes
-    for identity in (*sorted(stopped), *sorted({holder for holder, _ in port_transfers(name, manifests)})):
+    for identity in (*sorted(stopped), *sorted(released_ports(name, manifests))):
         delete(identity, set())
     current = create(name, manifests, "--validate=false")
     for identity in sorted(departed - stopped):
