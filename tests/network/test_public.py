@@ -199,6 +199,15 @@ def test_a_udp_range_moves_with_its_clients_even_if_the_former_guest_sends_first
     assert server.call("client", ADDRESS, 5060, source=VENDOR, udp=source_port).startswith("dc1:5060 ")
 
 
+def test_a_new_udp_port_takes_over_a_flow_that_another_guest_began(server, changed):
+    assert server.call("dc1", CLIENT, 5060, udp=5070) == f"client:5060 sees {ADDRESS}:5070"
+    assert server.call("dc1", CLIENT, 5060, udp=5071) == f"client:5060 sees {ADDRESS}:5071"
+    changed["shop"]["public"]["ports"].append("udp/5070")
+    server.apply(changed)
+    assert server.call("dc1", CLIENT, 5060, udp=5070) != f"client:5060 sees {ADDRESS}:5070"
+    assert server.call("dc1", CLIENT, 5060, udp=5071) == f"client:5060 sees {ADDRESS}:5071"
+
+
 def test_a_connection_that_the_node_has_forgotten_does_not_go_on_as_an_outgoing_one(server):
     """As after a reboot of the node with suspended guests. No revocation would end it."""
     with server.connect("client", MAIL, 25)[0] as client:
