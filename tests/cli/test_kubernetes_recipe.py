@@ -114,6 +114,12 @@ def test_the_guest_reads_what_check_accepts(text, names):
     assert [f"{identity.namespace}/{identity.name}" for identity in module("kube_manifests").parse(text)] == names
 
 
+def test_two_services_cannot_share_a_node_port():
+    manifests = module("kube_manifests")
+    with pytest.raises(manifests.kube.Refused, match="web and shop both have the node port 30080"):
+        manifests.wanted_ports(manifests.parse(f"{SERVICE}---\n{SERVICE.replace('web', 'shop')}"))
+
+
 def test_a_stateful_set_with_claims_is_not_renamed(monkeypatch):
     def stateful_set(name, **spec):
         return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name, "namespace": "default"},

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Applies a set of manifests, and deletes the objects that have left that set."""
 
+import itertools
 import json
 import re
 from collections.abc import Iterable
@@ -18,6 +19,7 @@ WORKLOADS = ("CronJob", "DaemonSet", "Deployment", "Job", "Pod", "ReplicaSet", "
 TEMPORARY = re.compile(r"connection refused|was refused|connection reset|Unable to connect|unexpected EOF|[Tt]imeout"
                        r"|timed out|deadline exceeded|failed calling webhook|ServiceUnavailable|TooManyRequests"
                        r"|currently unable to handle|serviceaccount \"default\" not found|being terminated")
+NODE_PORTS = range(30000, 32768)
 SERVER_SIDE = ("apply", "--server-side", "--force-conflicts", f"--field-manager={kube.MANAGER}", "--filename=-")
 
 
@@ -109,26 +111,42 @@ def node_ports(service: kube.Json) -> set[str]:
         return set()
 
 
-def released_ports(name: str, manifests: Manifests) -> dict[Identity, set[str]]:
-    """By Service of this set, the node ports that it must give up because another one takes them."""
+def wanted_ports(manifests: Manifests) -> dict[Identity, set[str]]:
+    """A dry run does not notice that two Services name one port."""
     wanted = {identity: node_ports(yaml.load(text, yaml.CBaseLoader)) for identity, text in manifests.items()
               if (identity.kind, identity.group) == ("Service", "")}
-    held = {Identity("Service", "", item["metadata"]["namespace"], item["metadata"]["name"]): node_ports(item)
+    for one, other in itertools.combinations(wanted, 2):
+        if shared := wanted[one] & wanted[other] - {"0"}:
+            raise kube.Refused(f"the Services {one.name} and {other.name} both have the node port {min(shared)}")
+    return wanted
+
+
+def held_ports() -> dict[Identity, set[str]]:
+    return {Identity("Service", "", item["metadata"]["namespace"], item["metadata"]["name"]): node_ports(item)
             for item in kube.Api().items("/api/v1/services")}
+
+
+def released_ports(name: str, manifests: Manifests) -> dict[Identity, set[str]]:
+    """By Service of this set, the node ports that it must give up because another one takes them."""
+    wanted, held = wanted_ports(manifests), held_ports()
     return {holder: ports for holder in recorded(name) & set(held)
             if (ports := (held[holder] - wanted.get(holder, set())) & set().union(*wanted.values()))}
 
 
-def without_node_ports(identity: Identity, text: str, ports: set[str]) -> str:
-    """The API server refuses a port that is still allocated before it looks for other mistakes."""
-    if identity.kind != "Service" or not node_ports(yaml.load(text, yaml.CBaseLoader)) & ports:
-        return text
-    service = json.loads(kube.kubectl("create", "--dry-run=client", "--validate=false", "--output=json",
-                                      "--filename=-", given=text))
-    for port in service["spec"]["ports"]:
-        if isinstance(port.get("nodePort"), int) and str(port["nodePort"]) in ports:
-            del port["nodePort"]
-    return json.dumps(service)
+def with_free_ports(name: str, manifests: Manifests) -> Manifests:
+    """For a dry run, which would refuse a port that is yet to be released before it looks for other mistakes."""
+    wanted, changed = wanted_ports(manifests), {}
+    used = set().union(*wanted.values(), *held_ports().values())
+    free = (port for port in NODE_PORTS if str(port) not in used)
+    substitutes = dict(zip(set().union(*released_ports(name, manifests).values()), free, strict=False))
+    for identity in (identity for identity, ports in wanted.items() if ports & set(substitutes)):
+        service = json.loads(kube.kubectl("create", "--dry-run=client", "--validate=false", "--output=json",
+                                          "--filename=-", given=manifests[identity]))
+        for port in service["spec"]["ports"]:
+            if isinstance(port.get("nodePort"), int):
+                port["nodePort"] = substitutes.get(str(port["nodePort"]), port["nodePort"])
+        changed[identity] = json.dumps(service)
+    return manifests | changed
 
 
 def refuse_renamed_stateful_sets(name: str, manifests: Manifests) -> None:
@@ -166,9 +184,7 @@ def validate(name: str, manifests: Manifests) -> None:
     if definitions := [f"crd/{identity.name}" for identity in first if identity.kind == "CustomResourceDefinition"]:
         kube.kubectl("wait", "--for=condition=Established", "--timeout=5m", *definitions)
     switch_strategies(manifests)
-    ports = set().union(*released_ports(name, manifests).values())
-    server_side({identity: without_node_ports(identity, text, ports) for identity, text in manifests.items()},
-                "--dry-run=server")
+    server_side(with_free_ports(name, manifests), "--dry-run=server")
 
 
 def apply(name: str, manifests: Manifests, spared: Manifests) -> None:
