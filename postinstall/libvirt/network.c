@@ -88,7 +88,8 @@ static void add_node_names(xmlNode *dns, const rf_node_model *model)
         add_name(dns, address, label);
 }
 
-/* With /etc/hosts, dnsmasq would answer with the addresses of both. It still gets other entries of /etc/hosts from systemd-resolved. */
+/* With /etc/hosts, dnsmasq would answer with the addresses of both. It still gets other entries of /etc/hosts
+ * from systemd-resolved. */
 static void add_dnsmasq_options(xmlNode *root, const rf_node_model *model)
 {
     xmlNode *options = rf_xml_add(root, "options", NULL);

@@ -37,7 +37,7 @@ enum {
 #define AUTHORITY RF_PROXY_DIR "/authority.pem"
 #define KEY RF_PROXY_DIR "/authority.key"
 #define ROOT RF_PROXY_DIR "/root.pem"
-/* Exists from a change of the configuration until Caddy has loaded it; otherwise a revoked source could stay admitted. */
+/* Exists until Caddy has loaded a changed configuration; otherwise a revoked source could stay admitted. */
 #define RELOAD_OWED RF_RUN_DIR "/proxy-reload"
 
 static char *read_text(const rf_node_model *model, const char *file)
