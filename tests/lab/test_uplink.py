@@ -316,5 +316,6 @@ def test_storage_links_are_added_changed_rolled_back_and_removed(bench):
     bench.unplug(1)
     assert "rfs-tagged has no carrier" in network_status(bench)["links"][0]["problem"]
     bench.plug(1)
+    assert "192.168.42.0/24" in bench.sh("nft list ruleset")
     change(bench, links())
     assert "192.168.4" not in bench.sh("ip -br address; nft list ruleset") and bench.reachable(ADDRESS)
