@@ -333,7 +333,7 @@ CHECK(heartbeat_failed)
 const struct rf_check rf_checks[] = {
     {"network", "network", NULL, network_down, .fails = true, .summary = "the network", .event = true},
     {"public", "network", NULL, public_unreachable, .fails = true, .summary = "the public ports", .event = true},
-    {"link/*", "network.links", "name", link_down, .fails = true, .summary = "link *", .event = true},
+    {"storage-link/*", "network.links", "name", link_down, .fails = true, .summary = "link *", .event = true},
     {"cluster", "cluster", NULL, membership_unconfirmed, .fails = true, .summary = "the cluster membership"},
     {"cluster/*", "cluster.peers", "node", member_unreachable, .event = true},
     {"cluster-profile", "cluster", .list = "profile_problems", .event = true},

@@ -229,7 +229,7 @@ static void report_url_gets_what_no_other_command_sends(void **state)
     rf_autojson json_t *events = rf_health_events(report, alerts, NULL);
     assert_keys(
         events,
-        "network link/san cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
+        "network storage-link/san cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
         "space/system space/images pool/bulk guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
         "failover/crm backup/crm/missing replication/cloud operation/crm/move damage/crm update/held update/overdue "
         "update/reboot update/turn admin/bernd audit/gap alerts/ops heartbeat ");

@@ -15,7 +15,7 @@ function heading({ check = "", key, subject = "" }) {
     const headings = {
         "network": ["nodes", _("The network does not work")],
         "public": ["access", _("The public ports do not work")],
-        "link/*": ["nodes", _("Storage link $0 does not work", subject)],
+        "storage-link/*": ["nodes", _("Storage link $0 does not work", subject)],
         "cluster": ["nodes", _("The cluster membership is not confirmed")],
         "cluster/*": ["nodes", _("Node $0: $1", subject, _("Unreachable"))],
         "cluster-profile": ["profile", _("The shared settings need attention")],
