@@ -101,7 +101,8 @@ static void add_guard(struct rf_step *step)
     static const struct rf_step_ops *const changing[] = {&rf_step_disk,       &rf_step_disk_unless_backed_up,
                                                          &rf_step_data_disks, &rf_step_removed_disks,
                                                          &rf_step_domain,     &rf_step_guest_configure};
-    if (step->ops == &rf_step_start || step->ops == &rf_step_start_early || step->ops == &rf_step_stop)
+    if (step->ops == &rf_step_start || step->ops == &rf_step_start_early || step->ops == &rf_step_stop ||
+        step->ops == &rf_step_reseed)
         step->guard = rf_claim_for_start;
     for (size_t i = 0; i < RF_COUNT(changing); i++)
         if (step->ops == changing[i])
@@ -441,6 +442,16 @@ static void add_share(rf_plan *plan, const struct rf_node_guest *guest)
         add_step(plan, &rf_step_share, guest, done && rf_sharing_require_together(guest, NULL) == 0, title);
 }
 
+/* Only a provisioned guest is reconfigured, and a mistake in its seed may keep this one from getting there. */
+static void add_reseed(rf_plan *plan, const struct rf_node_guest *guest, struct guest_view *view)
+{
+    if (view->settled || !view->running || view->healthy || !rf_configure_seed_outdated(guest))
+        return;
+    rf_autofree char *title = rf_format("Shut down %s to provision it with the changed settings", guest->asked->name);
+    add_step(plan, &rf_step_reseed, guest, false, title);
+    view->running = false;
+}
+
 static void add_stop(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts,
                      const struct guest_view *view)
 {
@@ -477,6 +488,7 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
     }
     view.early = !view.settled && starts_early(guest, facts);
     rf_remote_directory_plan_add(guest, view.settled, plan);
+    add_reseed(plan, guest, &view);
     add_making(plan, guest, facts, &view);
     if (starts)
         rf_ha_guest_plan_add(guest, plan);

@@ -34,13 +34,18 @@ void rf_configure_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA2
     rf_sha256(text, strlen(text), ret_hex);
 }
 
-static int record(const struct rf_node_guest *guest, enum rf_record_kind kind, const char *digest, const char *programs,
-                  rf_error **err)
+static json_t *digests_of(const struct rf_node_guest *guest, const char *digest, const char *programs)
 {
     char kept[RF_SHA256_HEX];
     rf_secret_kept_digest(guest, kept);
-    rf_autojson json_t *json = json_pack("{s:s,s:s,s:s}", "digest", digest, "kept", kept, "programs", programs);
-    return rf_record_save(rf_guest_record(guest, kind), json, err);
+    return json_pack("{s:s,s:s,s:s}", "digest", digest, "kept", kept, "programs", programs);
+}
+
+static int record_configured(const struct rf_node_guest *guest, const char *digest, const char *programs,
+                             rf_error **err)
+{
+    rf_autojson json_t *json = digests_of(guest, digest, programs);
+    return rf_record_save(rf_guest_record(guest, RF_REC_CONFIGURED), json, err);
 }
 
 int rf_configure_seeded(const struct rf_node_guest *guest, rf_error **err)
@@ -48,7 +53,25 @@ int rf_configure_seeded(const struct rf_node_guest *guest, rf_error **err)
     char digest[RF_SHA256_HEX], programs[RF_SHA256_HEX];
     rf_configure_digest(guest, digest);
     rf_programs_digest(guest, programs); /* its image has them: both are of one medium */
-    return record(guest, RF_REC_SEEDED, digest, programs, err);
+    rf_autojson json_t *json = digests_of(guest, digest, programs);
+    json_object_set_new(json, "revision", json_integer(rf_configure_seed_revision(guest)));
+    return rf_record_save(rf_guest_record(guest, RF_REC_SEEDED), json, err);
+}
+
+bool rf_configure_seed_outdated(const struct rf_node_guest *guest)
+{
+    char digest[RF_SHA256_HEX];
+    rf_autofree char *seeded = rf_record_string(rf_guest_record(guest, RF_REC_SEEDED), "digest");
+    if (!seeded || !json_array_size(guest->recipe->configure))
+        return false;
+    rf_configure_digest(guest, digest);
+    return strcmp(seeded, digest) != 0;
+}
+
+unsigned rf_configure_seed_revision(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *seeded = rf_record_load(rf_guest_record(guest, RF_REC_SEEDED));
+    return (unsigned)rf_json_integer(seeded, "revision", 0) + rf_configure_seed_outdated(guest);
 }
 
 /* The profile may have changed while the guest came up: it knows what its seed said. */
@@ -56,7 +79,7 @@ int rf_configure_settled(const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autofree char *digest = rf_record_string(rf_guest_record(guest, RF_REC_SEEDED), "digest"),
                      *programs = rf_record_string(rf_guest_record(guest, RF_REC_SEEDED), "programs");
-    return record(guest, RF_REC_CONFIGURED, digest ? digest : "", programs ? programs : "", err);
+    return record_configured(guest, digest ? digest : "", programs ? programs : "", err);
 }
 
 /* Does it know the passwords that are kept for its probes? */
@@ -209,7 +232,7 @@ static int note_told(const struct rf_node_guest *guest, const char *certificate,
 {
     if (certificate && rf_guest_certificate_keep(guest, certificate, err) < 0)
         return -1;
-    if (record(guest, RF_REC_CONFIGURED, digest, programs ? programs : "", err) < 0)
+    if (record_configured(guest, digest, programs ? programs : "", err) < 0)
         return -1;
     return rf_secret_remove(guest, err);
 }

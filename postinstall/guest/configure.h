@@ -24,6 +24,12 @@ bool rf_configure_owed(const struct rf_node_guest *guest);
 int rf_configure_seeded(const struct rf_node_guest *guest, rf_error **err);
 int rf_configure_settled(const struct rf_node_guest *guest, rf_error **err);
 
+/* Whether the recipe has `configure`, and the guest's description has changed since its seed was written. */
+bool rf_configure_seed_outdated(const struct rf_node_guest *guest);
+
+/* The revision of a seed that is written now: 0 for the first, and one more for each that replaces an outdated one. */
+unsigned rf_configure_seed_revision(const struct rf_node_guest *guest);
+
 /* Argument: rf_node_guest, one that has settled and whose recipe can. Afterwards every probe must say ok again. A kill before the end
  * makes the next run do it again. */
 extern const struct rf_step_ops rf_step_guest_configure;

@@ -19,13 +19,20 @@
 #include <libgen.h>
 #include <string.h>
 
+/* cloud-init ignores a seed with an ID that it has seen before, so even reverted settings need a new one. */
+static json_t *instance_id(const struct rf_node_guest *guest)
+{
+    const unsigned revision = rf_configure_seed_revision(guest);
+    return revision ? json_sprintf("%s-%u", guest->uuid, revision) : json_string(guest->uuid);
+}
+
 char *rf_seed_meta_data(const struct rf_node_guest *guest, const char *authority, const char *certificate,
                         const json_t *secrets)
 {
     rf_autojson json_t *meta = json_object();
     json_t *description = rf_description_with_stack(guest);
     rf_description_add(description, authority, certificate, secrets);
-    json_object_set_new(meta, "instance-id", json_string(guest->uuid));
+    json_object_set_new(meta, "instance-id", instance_id(guest));
     json_object_set_new(meta, "local-hostname", json_string(guest->asked->name));
     json_object_set_new(meta, "richtfest", description);
     return rf_json_text(meta);

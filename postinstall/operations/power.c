@@ -185,6 +185,7 @@ static int stop_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 }
 
 const struct rf_step_ops rf_step_stop = {"stop", stop_probe, stop_apply, NULL};
+const struct rf_step_ops rf_step_reseed = {"reseed", stop_probe, stop_apply, NULL};
 
 static int require_running(const struct rf_node_guest *guest, rf_error **err)
 {

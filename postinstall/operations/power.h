@@ -29,3 +29,6 @@ int rf_removed_cut_power(const rf_node_model *model, const char *name, rf_error 
 
 /* Shuts down a guest with `state: stopped`. Argument: rf_node_guest. */
 extern const struct rf_step_ops rf_step_stop;
+
+/* Shuts down a guest that is not provisioned yet, so that it boots with a new seed. Argument: rf_node_guest. */
+extern const struct rf_step_ops rf_step_reseed;

@@ -12,7 +12,8 @@ import pytest
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.guests.container import output
 from richtfest_lab.native.bench import add_images, run_natively
-from richtfest_lab.nodes.container_node import running_node
+from richtfest_lab.nodes.container_node import STATE, running_node
+from richtfest_lab.nodes.first_boot import abandon_first_boot
 from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
@@ -36,7 +37,7 @@ def host_disk(tmp_path_factory):
 @pytest.fixture(scope="module")
 def node(program, host_disk):
     def prepare(node):
-        run_natively(node, ["box"])
+        run_natively(node, ["box", "late"])
         add_images(node, program, ["debian"])
         node.options.append(f"--bind={host_disk[1]}:/mnt")
 
@@ -79,6 +80,24 @@ def test_the_guest_is_provisioned_on_its_whole_disk_and_loses_its_seed(node):
     assert shell(node, "systemd-detect-virt") == "systemd-nspawn"
     assert int(shell(node, "df --output=size --block-size=GB / | tr -dc 0-9")) >= 8
     assert "box.iso" not in node.virsh("domblklist", "box")
+
+
+def test_a_guest_that_was_never_healthy_gets_corrected_settings(node):
+    def with_late(host):
+        late = {"name": "late", "recipe": "debian", "memory": "512 MiB", "settings": {"host": host}}
+        return f"{GUEST.rstrip()[:-1]}, {json.dumps(late)}]\n"
+
+    node.configure(with_late("typo.example"))
+    abandon_first_boot(node, "late", until="test -e /var/lib/richtfest/done")
+    assert "Shut down late" not in node.run("richtfest", "plan", f"{STATE}/profile.yaml").stdout
+    node.configure(with_late("right.example"))
+    assert "Shut down late" in node.run("richtfest", "plan", f"{STATE}/profile.yaml").stdout
+    node.apply(with_late("right.example"))
+    told = json.loads(node.in_guest("late", "cat", "/etc/richtfest/guest.json").stdout)
+    assert told["settings"]["host"] == "right.example"
+    node.virsh("destroy", "late")
+    node.configure(GUEST)
+    node.run("richtfest", "guest", "delete", "late", "--with-its-disk")
 
 
 def test_it_outlives_a_restart_of_libvirt_and_keeps_its_data_through_a_reboot(node):

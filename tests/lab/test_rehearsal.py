@@ -518,7 +518,7 @@ def test_an_old_server_is_imported_and_retired(node, tmp_path):
     import_and_retire(node, tmp_path)
 
 
-def test_a_compose_file_is_published_under_its_hostname(node, office, program):
+def test_a_corrected_compose_file_is_published_under_its_hostname(node, office, program):
     publish_a_compose_file(node, office, program)
     assert_healthy(node)
 

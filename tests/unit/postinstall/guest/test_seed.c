@@ -113,6 +113,33 @@ static void a_guest_trusts_what_came_with_the_medium(void **state)
     fixture_close(&fixture);
 }
 
+static void assert_next_seed_has_id(const struct rf_node_guest *guest, const char *suffix)
+{
+    rf_autosecret char *text = rf_seed_meta_data(guest, NULL, NULL, NULL);
+    rf_autojson json_t *meta = json_loads(text, 0, NULL);
+    rf_autofree char *wanted = rf_format("%s%s", guest->uuid, suffix);
+    assert_string_equal(rf_json_string(meta, "instance-id"), wanted);
+    assert_int_equal(rf_configure_seeded(guest, NULL), 0);
+}
+
+static void each_changed_seed_has_a_new_instance_id(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    const char *authority = "/usr/local/share/ca-certificates/richtfest-1.crt";
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    const struct rf_node_guest *guest = &fixture.model->guests[0];
+    fixture_write(&fixture, authority, "ONE\n", 0644);
+    assert_next_seed_has_id(guest, "");
+    assert_next_seed_has_id(guest, "");
+    fixture_write(&fixture, authority, "TWO\n", 0644);
+    assert_next_seed_has_id(guest, "-1");
+    assert_next_seed_has_id(guest, "-1");
+    fixture_write(&fixture, authority, "ONE\n", 0644);
+    assert_next_seed_has_id(guest, "-2");
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -122,6 +149,7 @@ int main(void)
         cmocka_unit_test(a_member_knows_its_directory),
         cmocka_unit_test(the_seed_holds_the_texts_and_nobody_else_reads_it),
         cmocka_unit_test(a_settled_guest_needs_none),
+        cmocka_unit_test(each_changed_seed_has_a_new_instance_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
