@@ -5,6 +5,7 @@ of the test. The tests run in order."""
 import json
 import os
 import pathlib
+import signal
 import subprocess
 
 import pytest
@@ -92,6 +93,9 @@ def test_a_guest_that_was_never_healthy_gets_corrected_settings(node):
     assert "Shut down late" not in node.run("richtfest", "plan", f"{STATE}/profile.yaml").stdout
     node.configure(with_late("right.example"))
     assert "Shut down late" in node.run("richtfest", "plan", f"{STATE}/profile.yaml").stdout
+    killed = node.run("sh", "-c", "richtfest apply --node; exit $?", check=False,
+                      RICHTFEST_KILL_AT="reseed/late:applied")
+    assert killed.returncode == 128 + signal.SIGKILL
     node.apply(with_late("right.example"))
     told = json.loads(node.in_guest("late", "cat", "/etc/richtfest/guest.json").stdout)
     assert told["settings"]["host"] == "right.example"
