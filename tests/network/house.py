@@ -96,6 +96,13 @@ class House:
                 path = "/proc/sys/" + match.group(1).replace(".", "/")
                 run("ip", "netns", "exec", self.node, "sh", "-c", f"echo {match.group(2)} >{path}")
 
+    def disable_arp_probes(self):
+        """Linux verifies a stale neighbour five seconds after using it, which is during a later test. That test would
+        capture the probe or its reply, and the rules would learn an address from it."""
+        for space in self.spaces:
+            run("ip", "netns", "exec", space, "sh", "-ec",
+                'for file in /proc/sys/net/ipv4/neigh/*/delay_first_probe_time; do echo 3600 >"$file"; done')
+
     def __enter__(self):
         try:
             self.build()
@@ -120,6 +127,7 @@ class House:
         self.wire("peer", "rf-vpn", PEER, gateway=NODE_VPN, node_address=NODE_VPN)
         run("ip", "-n", self.space("world"), "route", "add", "10.21.0.0/24", "via", NODE_OUTSIDE)
         self.sysctl()
+        self.disable_arp_probes()
         for space in self.spaces:
             self.serve(space)
 

@@ -107,6 +107,7 @@ class Lan(House):
             run("ip", "-n", space, "addr", "add", CAMPUS[vlan] + "/24", "dev", f"eth0.{vlan}")
             run("ip", "-n", space, "link", "set", f"eth0.{vlan}", "up")
         self.sysctl()
+        self.disable_arp_probes()
         for space in self.spaces:
             self.serve(space)
 

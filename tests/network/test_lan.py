@@ -245,7 +245,7 @@ def test_by_dhcp_one_address_at_a_time(fresh):
 
 @pytest.fixture
 def mute(ruled):
-    """The guest's own kernel says nothing: it would answer for its true address whenever a neighbour makes sure of it (arp(7))."""
+    """The guest's kernel does not answer ARP requests for its real address."""
     run("ip", "-n", ruled.space("web"), "link", "set", "eth1", "arp", "off")
     yield
     run("ip", "-n", ruled.space("web"), "link", "set", "eth1", "arp", "on")
