@@ -35,6 +35,7 @@
     X(secrets_show) X(vpn_show) X(vpn_revoke) X(totp_show) X(user_list) X(user_add) X(user_import) X(user_set) \
     X(user_rename) X(user_disable) X(user_enable) X(user_reset) X(user_unlock) X(user_retire) X(group_list) \
     X(group_add) X(group_remove) X(mail_login) X(mail_test) X(directory_login) X(admin_revoke) X(staff_password) \
+    X(drive_import) X(drive_status) X(drive_cancel) \
     X(backup_login) X(backup_run) X(backup_list) X(backup_restore) X(backup_confirm) X(backup_files) X(backup_test) \
     X(backup_check) X(backup_prune) X(backup_key) X(backup_restic) X(backup_copy) X(backup_pull) X(backup_due) \
     X(backup_cleanup) X(backup_browse) \
@@ -59,6 +60,7 @@ static const struct {
     {&rf_cmd_status, "On a node"},
     {&rf_cmd_guest_list, "Guests"},
     {&rf_cmd_secrets_show, "Users and access"},
+    {&rf_cmd_drive_import, "Network drives"},
     {&rf_cmd_backup_login, "Backups"},
     {&rf_cmd_cluster_status, "Cluster"},
 };

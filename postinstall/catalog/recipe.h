@@ -116,6 +116,7 @@ typedef struct rf_recipe {
     json_t *account;       /* the same: postinstall/guest/account_hook.h */
     json_t *join;          /* the same: postinstall/guest/join.h; only such a recipe takes `joins` */
     json_t *mail;          /* the same: sends a test message; such a recipe gets the profile's `mail` */
+    json_t *import;        /* the same: postinstall/office/drive_import.h */
     bool early_start;      /* its first boot waits for its enrolment, and so may begin beside its domain controller's */
     bool own_probe_account; /* a member logs in with a probe account of its own; a domain controller creates those */
     struct rf_recipe_backup backup;

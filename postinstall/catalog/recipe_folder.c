@@ -74,6 +74,7 @@ static void check_programs(const struct folder *folder)
     check_argv(folder, recipe->join, "join");
     check_argv(folder, recipe->account, "account");
     check_argv(folder, recipe->mail, "mail");
+    check_argv(folder, recipe->import, "import");
     check_argv(folder, recipe->image_build, "image.build");
     check_argv(folder, recipe->backup.quiesce, "backup.quiesce");
     check_argv(folder, recipe->backup.thaw, "backup.thaw");

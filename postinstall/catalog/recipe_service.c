@@ -172,6 +172,7 @@ void rf_recipe_read_service(rf_recipe *recipe, const struct rf_reader *root)
     recipe->after_restore = rf_reader_argv(root, "after_restore");
     recipe->account = rf_reader_argv(root, "account");
     recipe->mail = rf_reader_argv(root, "mail");
+    recipe->import = rf_reader_argv(root, "import");
     read_backup(recipe, root);
 }
 
@@ -194,6 +195,7 @@ void rf_recipe_free_service(rf_recipe *recipe)
     json_decref(recipe->after_restore);
     json_decref(recipe->account);
     json_decref(recipe->mail);
+    json_decref(recipe->import);
     json_decref(recipe->join);
     json_decref(recipe->backup.paths);
     json_decref(recipe->backup.quiesce);

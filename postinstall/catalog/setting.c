@@ -3,6 +3,7 @@
 #include "postinstall/catalog/setting.h"
 
 #include "base/core/guard.h"
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "profiles/schema/patterns.h"
 #include "profiles/yaml/lookalike.h"
@@ -400,6 +401,20 @@ static const struct rf_setting_type uuid = {
     .spellings = "^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$",
 };
 
+static const char *wrong_ipv4(const json_t *value)
+{
+    const char *text = json_string_value(value);
+    const bool valid = text && rf_ip_family(text) == RF_IPV4 && !strchr(text, '/') && rf_ip_is_unicast(text);
+    return valid ? NULL : "is not the IPv4 address of a host";
+}
+
+static const struct rf_setting_type ipv4 = {
+    .name = "ipv4",
+    .example = "192.168.178.5",
+    .wrong = wrong_ipv4,
+    .spellings = "^[0-9]{1,3}([.][0-9]{1,3}){3}$",
+};
+
 static const struct rf_setting_type url = {
     .name = "url",
     .example = "https://firma.example/x",
@@ -431,7 +446,8 @@ static const struct rf_setting_type *const types[] = {&boolean,
                                                       &rf_setting_values,
                                                       &rf_setting_files,
                                                       &command,
-                                                      &rf_setting_manifests};
+                                                      &rf_setting_manifests,
+                                                      &ipv4};
 
 const struct rf_setting_type *rf_setting_type(const char *name)
 {

@@ -12,7 +12,7 @@
 enum { REFUSED = 2, NOT_FOUND = 127, SYNC_SECONDS = 60, RETRY_SECONDS = 3 };
 
 /* Standard output may hold passwords, so only standard error is quoted. */
-static void explain(const char *name, const struct rf_agent_result *result, rf_error **err)
+static void explain(const char *name, const char *hook, const struct rf_agent_result *result, rf_error **err)
 {
     rf_autofree char *line = rf_probe_last_line(result->err);
     if (result->status == NOT_FOUND)
@@ -20,7 +20,7 @@ static void explain(const char *name, const struct rf_agent_result *result, rf_e
     else if (result->status == REFUSED)
         rf_fail(err, RF_USAGE, "%s", line);
     else
-        rf_fail(err, RF_FAILED, "the account hook of %s failed: %s", name, *line ? line : "no valid reply");
+        rf_fail(err, RF_FAILED, "the %s hook of %s failed: %s", hook, name, *line ? line : "no valid reply");
 }
 
 /* A reinstalled node gets its list back from the restored domain controller. */
@@ -30,19 +30,26 @@ static int adopt_entries(const struct rf_node_guest *guest, const json_t *reply,
     return guest->recipe->serves_directory ? rf_revocations_merge(guest->node, offered, err) : 0;
 }
 
-json_t *rf_account_call(const struct rf_node_guest *guest, rf_agent *agent, const json_t *request, unsigned seconds,
-                        rf_error **err)
+json_t *rf_hook_call(const struct rf_node_guest *guest, rf_agent *agent, const struct rf_hook *hook,
+                     const json_t *request, unsigned seconds, rf_error **err)
 {
     rf_autosecret char *input = json_dumps(request, JSON_COMPACT);
     rf_autoagentresult struct rf_agent_result result = {0};
-    if (rf_agent_ask(agent, guest->recipe->account, input, rf_guest_answer_seconds(guest, seconds), &result, err) < 0)
+    if (rf_agent_ask(agent, hook->argv, input, rf_guest_answer_seconds(guest, seconds), &result, err) < 0)
         return NULL;
     rf_autojson json_t *reply = result.status ? NULL : json_loads(result.out, 0, NULL);
-    if (!json_is_object(reply)) {
-        explain(guest->asked->name, &result, err);
-        return NULL;
-    }
-    return adopt_entries(guest, reply, err) < 0 ? NULL : RF_STEAL(reply);
+    if (json_is_object(reply))
+        return RF_STEAL(reply);
+    explain(guest->asked->name, hook->name, &result, err);
+    return NULL;
+}
+
+json_t *rf_account_call(const struct rf_node_guest *guest, rf_agent *agent, const json_t *request, unsigned seconds,
+                        rf_error **err)
+{
+    const struct rf_hook hook = {"account", guest->recipe->account};
+    rf_autojson json_t *reply = rf_hook_call(guest, agent, &hook, request, seconds, err);
+    return !reply || adopt_entries(guest, reply, err) < 0 ? NULL : RF_STEAL(reply);
 }
 
 /* The stamp is taken first, so that a rollback during the call leaves the entries pending. */

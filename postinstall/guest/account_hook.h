@@ -6,6 +6,15 @@
 #include "postinstall/model/node.h"
 #include "postinstall/probe/agent.h"
 
+struct rf_hook {
+    const char *name;
+    const json_t *argv;
+};
+
+/* The same as rf_account_call for another hook with this protocol. */
+json_t *rf_hook_call(const struct rf_node_guest *guest, rf_agent *agent, const struct rf_hook *hook,
+                     const json_t *request, unsigned seconds, rf_error **err);
+
 /* Runs the hook once, and returns its reply, which the caller owns. The error is RF_USAGE if the guest refused the
  * request. After any other error, the request may have been carried out. */
 json_t *rf_account_call(const struct rf_node_guest *guest, rf_agent *agent, const json_t *request, unsigned seconds,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/model/drives.h"
 
+#include "base/core/ip.h"
 #include "base/core/json.h"
 
 static void add_server(json_t *drives, const struct rf_node_guest *server)
@@ -53,4 +54,19 @@ json_t *rf_domain_drives(const struct rf_node_guest *controller)
     }
     assign_letters(drives);
     return drives;
+}
+
+bool rf_drives_behind_vpn(const rf_profile *profile, const char *address)
+{
+    for (size_t i = 0; rf_ip_family(address) && i < profile->access.vpn.peers_count; i++)
+        for (size_t j = 0; j < profile->access.vpn.peers[i].networks.count; j++)
+            if (rf_ip_overlap(profile->access.vpn.peers[i].networks.items[j], address))
+                return true;
+    return false;
+}
+
+const char *rf_drives_old_server(const struct rf_node_guest *guest)
+{
+    const char *address = guest->recipe->serves_drives ? rf_json_string(guest->settings, "import_from") : NULL;
+    return address && rf_drives_behind_vpn(guest->node->profile, address) ? address : NULL;
 }

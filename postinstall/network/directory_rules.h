@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Firewall rules by which members and other nodes reach the controller of an existing domain. */
+/* Firewall rules by which guests reach servers outside the node: the controller of an existing domain, which the other
+ * nodes reach too, and the old file server of an import. */
 #pragma once
 
 #include "postinstall/model/node.h"

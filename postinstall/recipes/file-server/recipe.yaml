@@ -50,12 +50,16 @@ settings:
     max: 3650
     title: days for which deleted files stay in the recycle bin; 0 disables it
     default: 30
+  import_from:
+    type: ipv4
+    title: old file server behind a site-to-site VPN; the firewall lets this guest reach its SMB port
 
 ports:
   - {protocol: tcp, port: 445, title: SMB, to: [members, vpn]}
 
 configure: [/usr/lib/richtfest/files-provision, "-"]
 account: [/usr/lib/richtfest/files-account]
+import: [/usr/lib/richtfest/files-import]
 
 backup:
   paths: [/srv, /etc/samba, /etc/richtfest]

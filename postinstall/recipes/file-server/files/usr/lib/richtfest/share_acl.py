@@ -35,16 +35,20 @@ def sid_of(number: int) -> str:
         ADMINISTRATORS)
 
 
+def from_descriptor(descriptor: Any, owner: str, group: str) -> Acl:
+    """`owner` and `group` apply if the descriptor names none."""
+    entries = [Entry(str(ace.trustee), ace.access_mask, ace.flags, ace.type)
+               for ace in descriptor.dacl.aces] if descriptor.dacl else [DEFAULT]
+    return Acl(str(descriptor.owner_sid or owner), str(descriptor.group_sid or group), entries,
+               bool(descriptor.type & PROTECTED), bool(descriptor.type & AUTO_INHERITED))
+
+
 @functools.lru_cache(maxsize=4096)
 def decode(stored: bytes, uid: int, gid: int) -> Acl:
     from samba.dcerpc import xattr
     from samba.ndr import ndr_unpack
     blob = ndr_unpack(xattr.NTACL, stored)
-    descriptor = blob.info if blob.version == 1 else blob.info.sd
-    entries = [Entry(str(ace.trustee), ace.access_mask, ace.flags, ace.type)
-               for ace in descriptor.dacl.aces] if descriptor.dacl else [DEFAULT]
-    return Acl(str(descriptor.owner_sid or sid_of(uid)), str(descriptor.group_sid or sid_of(gid)), entries,
-               bool(descriptor.type & PROTECTED), bool(descriptor.type & AUTO_INHERITED))
+    return from_descriptor(blob.info if blob.version == 1 else blob.info.sd, sid_of(uid), sid_of(gid))
 
 
 def read(path: str) -> Acl:
@@ -62,7 +66,7 @@ def ace_of(entry: Entry) -> Any:
     return ace
 
 
-def write(path: str, acl: Acl) -> None:
+def encode(acl: Acl) -> bytes:
     from samba.dcerpc import security, xattr
     from samba.ndr import ndr_pack
     descriptor, dacl, blob = security.descriptor(), security.acl(), xattr.NTACL()
@@ -71,7 +75,11 @@ def write(path: str, acl: Acl) -> None:
     descriptor.dacl = dacl
     descriptor.type = SELF_RELATIVE | PRESENT | AUTO_INHERITED * acl.auto_inherited | PROTECTED * acl.protected
     blob.version, blob.info = 1, descriptor
-    os.setxattr(path, STORED, ndr_pack(blob), follow_symlinks=False)
+    return bytes(ndr_pack(blob))
+
+
+def write(path: str, acl: Acl) -> None:
+    os.setxattr(path, STORED, encode(acl), follow_symlinks=False)
 
 
 def convert_one(path: str, parent: list[Entry], is_folder: bool, first: bool) -> None:
