@@ -23,6 +23,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/lab"))
 sys.path.append(str(TOP / "tests/cli"))
 
+import drive_import  # noqa: E402
 import drives  # noqa: E402
 import failover  # noqa: E402
 import check  # noqa: E402
@@ -307,6 +308,10 @@ def rows_fleet_answers(table, _options, folder):
     fleet_answers.rows(table.add, f"{folder}/fleet-answers", str(PROGRAM))
 
 
+def rows_drive_import(table, _options, folder):
+    drive_import.rows(table.add, f"{folder}/drive-import", str(PROGRAM))
+
+
 def rows_drives(table, _options, folder):
     drives.rows(table.add, f"{folder}/drives")
 
@@ -347,7 +352,8 @@ ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_i
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
         "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives,
         "restore": rows_restore, "first-boot": rows_first_boot, "fleet": rows_fleet,
-        "fleet-answers": rows_fleet_answers, "page-scale": rows_page_scale, "forwarding": rows_forwarding}
+        "fleet-answers": rows_fleet_answers, "page-scale": rows_page_scale, "forwarding": rows_forwarding,
+        "drive-import": rows_drive_import}
 ON_REQUEST = {"quick": rows_quick, "complete-restore": rows_complete_restore, "pool-io": rows_pool_io,
               "pool-moves": rows_pool_moves, "pool-failover": rows_pool_failover}
 

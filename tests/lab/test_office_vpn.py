@@ -24,11 +24,12 @@ from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.core
 ERP, PC, PORT, CLOSED = "10.20.0.20", "192.168.178.50", 1433, 1434
-MEMBER, CONTROLLER = "10.20.0.21", "192.168.178.5"
+MEMBER, CONTROLLER, NAS = "10.20.0.21", "192.168.178.5", "192.168.178.6"
 PROFILE = f"""guests:
   - {{name: dc1, recipe: active-directory, memory: 1 GB, settings: {{realm: AD.TEST.EXAMPLE}}}}
   - {{name: erp, recipe: custom, memory: 512 MB, node: n2, address: {ERP}, open: [TCP/{PORT}]}}
-  - {{name: files, recipe: file-server, node: n2, address: {MEMBER}, directory: office}}
+  - {{name: files, recipe: file-server, node: n2, address: {MEMBER}, directory: office,
+     settings: {{import_from: {NAS}}}}}
 access:
   vpn:
     endpoint: 192.0.2.1
@@ -145,6 +146,18 @@ def test_members_and_nodes_reach_a_domain_controller_in_the_office(site):
             wait_for(lambda source=source: reaches(source, 636, address=CONTROLLER), f"LDAPS from {source}", 30)
         assert not reaches(site.erp, 636, address=CONTROLLER)
         assert not reaches(site.member, 3389, address=CONTROLLER) and not reaches(site.member, 636, address=PC)
+
+
+def test_only_the_file_server_reaches_the_old_server_of_an_import(site):
+    router = connect(site, "router")
+    for address in (PC, NAS):
+        ip("-n", router, "address", "add", address, "dev", "lo")
+    with in_network(router), socket.create_server(("", 445)), socket.create_server(("", 3389)):
+        wait_for(lambda: reaches(site.member, 445, address=NAS), "SMB from the file server", 30)
+        assert not reaches(site.erp, 445, address=NAS)
+        assert not reaches(site.member, 3389, address=NAS) and not reaches(site.member, 445, address=PC)
+    refusal = richtfest(site.nodes[1], "drive", "import", "--user=admin", f"//{PC}/Data", "Data", code=1)
+    assert f"guest set files settings.import_from={PC}" in refusal
 
 
 def test_a_stolen_device_stays_out_and_its_successor_gets_a_new_key(site):

@@ -22,6 +22,7 @@ from rehearsal_fleet import manage_from_a_workstation
 from rehearsal_import import import_and_retire
 from rehearsal_keytab import repair_the_keytab
 from rehearsal_kubernetes import deploy_to_kubernetes
+from rehearsal_move_in import bring_the_old_share
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
                               assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
                               failing_probes, kill_restore, restic, run_backup_timer)
@@ -317,6 +318,11 @@ def test_a_changed_mail_password_raises_an_alert(node, provider):
 
 def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
     import_a_spreadsheet(node, office, tmp_path)
+
+
+@pytest.mark.core
+def test_the_old_servers_share_moves_in_and_an_open_file_raises_an_alert(node, provider, office):
+    bring_the_old_share(node, provider, office)
 
 
 def test_a_person_is_hired_renamed_and_retired_and_her_namesake_starts_empty(node, office, tmp_path):

@@ -84,15 +84,18 @@ class Manager:
         self._connect(guest)
         return guest
 
-    def run(self, *words, status=0):
-        done = self.node.run("env", f"LD_PRELOAD={LIBRARY}", "richtfest", *words, check=False)
+    def spawn(self, *words):
+        return self.node.spawn("env", f"LD_PRELOAD={LIBRARY}", "richtfest", *words)
+
+    def run(self, *words, status=0, input=None):
+        done = self.node.run("env", f"LD_PRELOAD={LIBRARY}", "richtfest", *words, check=False, input=input)
         assert done.returncode == status, done.stdout
         return done.stdout
 
-    def json(self, *words, status=0):
-        output = self.run(*words, "--json", status=status)
+    def json(self, *words, **options):
+        output = self.run(*words, "--json", **options)
         assert "{\n" in output, output
-        return json.loads(output[output.index("{\n"):])
+        return json.JSONDecoder().raw_decode(output, output.index("{\n"))[0]
 
     def hire(self, name, *options):
         """Returns the password of a new member of the group office."""
