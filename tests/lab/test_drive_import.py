@@ -258,6 +258,10 @@ def test_each_home_goes_to_its_user_and_a_leavers_stays_closed(site, old):
     assert site.files.path("/srv/disk2/home/anna.neu/late.txt").exists()
     site.node.run("user", "retire", "anna")
     site.node.run("user", "rename", "anna.neu", "anna")
+    site.node.node.path("/run/homes.txt").write_text(f"{MAP}dora = dora\n")
+    assert not site.node.json(*site.words(old, "Users", "Home", "--map=/run/homes.txt"), input=PASSWORD)["removed"]
+    assert site.access(old, "Home", "dora", paths[2:3])[paths[2]]
+    assert os.listdir(site.files.path("/srv/disk2/home/.imported/users")) == ["gone"]
     site.copy(old, "Users/gone", "home/Ben/Nachlass")
     assert "localhost" in site.smbclient(old, "Home", "ben", "get ben/Nachlass/Briefe/gone.txt -")
 

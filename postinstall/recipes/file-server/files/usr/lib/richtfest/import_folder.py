@@ -8,6 +8,7 @@ import errno
 import fnmatch
 import itertools
 import os
+import shutil
 import stat
 import sys
 import time
@@ -230,6 +231,9 @@ class Folder:
         child = Task(joined(task.old, entry.name), joined(task.shown, entry.name, "/"), f"{task.path}/{wanted}",
                      task.target, self.inside)
         if task.redirect and (other := task.redirect(self.context, child)):
+            self.claimed.add(wanted)
+            if self.writes and os.path.isdir(child.path):  # the closed copy of a run that found no user for it
+                shutil.rmtree(child.path)
             return self.outcome.tasks.append(other)
         if task.redirect:
             self.note(Finding("closed", f"no user's home, so copied to {task.path} in the guest"), entry.name)

@@ -31,7 +31,7 @@ from import_translation import OldAcls, Translator
 WORKERS = 6
 FILES_PER_POOL = 100000  # Samba's Python binding leaks memory with each file that it opens
 ACCOUNTS_SHOWN = 5000
-SYSTEM_FILES = ["/$recycle.bin", "/recycler", "/system volume information", "/dfsrprivate", "/#recycle", "/#snapshot",
+SYSTEM_FILES = ["$recycle.bin", "/recycler", "/system volume information", "/dfsrprivate", "#recycle", "/#snapshot",
                 "/@recycle", "/@recently-snapshot", "/.recycle", "/~snapshot", "/.snapshot", "/lost+found", "@eadir",
                 ".@__thumb", "~$*", ".~lock.*"]
 COUNTS = ("files", "folders", "bytes", "copied", "copied_bytes", "updated", "unopened", "removed")
