@@ -72,6 +72,7 @@ def expire(before: float) -> set[str]:
     run = Expiry(before)
     for pattern in (f"{disk}/{folder}/{shares.BIN}/" for folder in FOLDERS for disk in ("/srv", "/srv/disk*")):
         for root in glob.glob(pattern):
-            run.clean(root)
+            with contextlib.suppress(FileNotFoundError):  # its home was renamed
+                run.clean(root)
     guest.put(ARRIVALS, json.dumps(run.arrivals), 0o600)
     return run.kept

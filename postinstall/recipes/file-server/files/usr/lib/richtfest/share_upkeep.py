@@ -10,6 +10,7 @@ import time
 sys.path.insert(0, "/usr/lib/richtfest")
 import bin_expiry
 import guest
+import homes
 import member_accounts
 import recycle_bins
 import samba_config
@@ -53,9 +54,10 @@ def tend_share(share: dict, settings: dict, only_empty: bool, exposed: set[str])
 
 def tend(settings: dict, only_empty: bool) -> None:
     """Also restores a quota that an interrupted run or a handover has lifted."""
-    for path, gigabytes in quotas(settings).items():
-        if shares.has_versions(path) and subvolumes.is_one(path):
-            subvolumes.limit(path, gigabytes)
+    with homes.locked():
+        for path, gigabytes in quotas(settings).items():
+            if shares.has_versions(path) and subvolumes.is_one(path):
+                subvolumes.limit(path, gigabytes)
     exposed: set[str] = set()
     for share in settings.get("shares", []):
         subvolumes.despite_quota(shares.folder(share), share.get("quota_gb"), tend_share, share, settings, only_empty,

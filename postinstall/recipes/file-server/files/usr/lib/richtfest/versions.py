@@ -95,17 +95,19 @@ def delete_oldest(disk: str, left: list[Version], part: float) -> None:
         os.utime(SHORTAGE)
         if not left:
             return
-        delete(oldest := [version for version in left if version.at == left[0].at])
+        oldest = [version for version in left if version.at == left[0].at]
+        with homes.locked():  # a home's versions are renamed with it
+            delete([version for version in oldest if os.path.exists(version.path)])
         left = left[len(oldest):]
         subvolumes.btrfs("subvolume", "sync", disk)
         subvolumes.btrfs("filesystem", "sync", disk)
 
 
 def update(disk: str, settings: dict, now: int) -> None:
-    days, live = settings.get("versions_days", 0), sources(disk, settings)
+    days = settings.get("versions_days", 0)
     subvolumes.btrfs("filesystem", "sync", disk)
     with homes.locked():
-        known = stored(disk)
+        known, live = stored(disk), sources(disk, settings)
         for key, source in live.items() if days and not is_short(disk, EXHAUSTED) else []:
             take(source, key == source, known.get(key, []), now)
         for key, versions in stored(disk).items():
