@@ -458,7 +458,7 @@ def test_a_quota_stops_writes_and_warns(domain, disk, staff):
         assert ben.may(f"put /var/tmp/large {path}one", share) and not ben.may(f"put /var/tmp/large {path}two", share)
     assert hilde.may("put /var/tmp/large hilde/one", "Home") and ben.may("put /var/tmp/large one", "Free")
     tick(disk)
-    assert "of its quota" in disk.condition()["warning"]
+    assert "of the quota is used" in disk.condition()["warning"]
     leaver, *heirs = (domain.dc.account("find", name=name)["id"] for name in ("hilde", "ben", "boss"))
     replies = [disk.account("sync", revocations={"hilde": {"at": at, "disabled": True, "id": leaver, "retired": 2,
                                                            "heir": heir}}) for at, heir in enumerate(heirs, 2)]

@@ -26,6 +26,7 @@ FAILURE = "/var/lib/richtfest/shares-failure"
 EXPOSED = "/var/lib/richtfest/exposed-files"  # not in the warning, because file names can be confidential
 BINNED = "/var/lib/richtfest/restricted-in-bins"
 NEARLY_FULL = 0.9
+NAMED_QUOTAS = 5
 
 
 def configure(settings: dict) -> None:
@@ -106,13 +107,23 @@ def run(settings: dict) -> None:
     guest.put(FAILURE, warning if failed else "")
 
 
-def quota_problem(settings: dict) -> str | None:
+def first_few(names: list[str]) -> str:
+    return ", ".join(names[:NAMED_QUOTAS]) + f" and {len(names) - NAMED_QUOTAS} more" * (len(names) > NAMED_QUOTAS)
+
+
+def quota_problems(settings: dict) -> list[str]:
+    unenforced, usage = [], {}
     for path, gigabytes in quotas(settings).items():
-        if gigabytes and not (shares.has_versions(path) and subvolumes.is_one(path)):
-            return f"the quota of {path} is not enforced, because it is not on a data disk with Btrfs"
-        if gigabytes and subvolumes.used(path) > NEARLY_FULL * gigabytes * subvolumes.GB:
-            return f"{path} has used over {NEARLY_FULL:.0%} of its quota of {gigabytes} GB, including the recycle bin"
-    return None
+        with contextlib.suppress(FileNotFoundError):  # a home was renamed
+            if gigabytes and not (shares.has_versions(path) and subvolumes.is_one(path)):
+                unenforced.append(path)
+            elif gigabytes:
+                usage[f"{path} ({gigabytes} GB)"] = subvolumes.used(path) / (gigabytes * subvolumes.GB)
+    full = sorted((name for name in usage if usage[name] > NEARLY_FULL), key=lambda name: -usage[name])
+    return [f"the quota of {first_few(unenforced)} is not enforced, because it is not on a data disk with Btrfs"
+            * bool(unenforced),
+            f"over {NEARLY_FULL:.0%} of the quota is used, including the recycle bin, in {first_few(full)}"
+            * bool(full)]
 
 
 def acl_problem(g: dict) -> str | None:
@@ -129,5 +140,5 @@ def acl_problem(g: dict) -> str | None:
 def problem() -> str | None:
     g = guest.public()
     binned = f"restricted files were moved into a recycle bin; {BINNED} in the guest lists them" * has_paths(BINNED)
-    found = acl_problem(g), binned, guest.get(FAILURE), versions.problem(), quota_problem(g["settings"])
+    found = acl_problem(g), binned, guest.get(FAILURE), versions.problem(), *quota_problems(g["settings"])
     return "; ".join(filter(None, found)) or None
