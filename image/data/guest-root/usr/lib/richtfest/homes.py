@@ -31,8 +31,9 @@ def unused(path: str) -> str:
 
 
 @contextlib.contextmanager
-def locked() -> Iterator[None]:
-    with open(LOCK, "w") as lock:
+def locked(path: str = "") -> Iterator[None]:
+    """By default, the lock for the homes' names."""
+    with open(path or LOCK, "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 

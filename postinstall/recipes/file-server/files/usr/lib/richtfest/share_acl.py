@@ -9,6 +9,7 @@ import importlib.util
 import os
 import stat
 import sys
+from collections.abc import Iterator
 from typing import Any
 
 sys.path.insert(0, "/usr/lib/richtfest")
@@ -159,6 +160,24 @@ def convert(root: str, exposed: set[str]) -> None:
                         todo += [child.path] * is_folder
     if first:
         os.setxattr(root, shares.CONVERTED, b"")
+
+
+def is_plain(path: str) -> bool:
+    """Whether it is a file or a folder."""
+    return not os.path.islink(path) and (os.path.isfile(path) or os.path.isdir(path))
+
+
+def walk(root: str, start: str) -> Iterator[str]:
+    """`start` and its contents, each folder first, without the recycle bin. The paths continue `root`."""
+    yield start
+    todo = [start]
+    while todo:
+        with contextlib.suppress(FileNotFoundError, NotADirectoryError):
+            for child in list(os.scandir(root + (folder := todo.pop()))):
+                path, is_folder = f"{folder}/{child.name}", child.is_dir(follow_symlinks=False)
+                if path != f"/{shares.BIN}" and (is_folder or child.is_file(follow_symlinks=False)):
+                    yield path
+                    todo += [path] * is_folder
 
 
 def make_read_only(path: str) -> None:

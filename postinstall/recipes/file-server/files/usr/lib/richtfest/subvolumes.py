@@ -1,17 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Btrfs subvolumes and their quotas."""
+import contextlib
 import os
 import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 sys.path.insert(0, "/usr/lib/richtfest")
+import btrfs_ioctl
 import guest
 
 ROOT_INODE = 256
 GB = 10**9
+FAILURES = (OSError, RuntimeError, ValueError, subprocess.SubprocessError)
 
 
 def btrfs(*words: str) -> str:
@@ -69,6 +72,16 @@ def limit(path: str, gigabytes: float | None) -> None:
         btrfs("qgroup", "limit", str(int(gigabytes * GB)) if gigabytes else "none", path)
 
 
+@contextlib.contextmanager
+def without_quota(path: str, gigabytes: float | None) -> Iterator[None]:
+    """Sets the limit to `gigabytes` afterwards."""
+    limit(path, None)
+    try:
+        yield
+    finally:
+        limit(path, gigabytes)
+
+
 def despite_quota(path: str, gigabytes: float | None, work: Callable[..., object], *arguments: object) -> None:
     """A full quota refuses even root a rename. Repeats `work` without the limit, and sets that to `gigabytes`."""
     try:
@@ -76,13 +89,19 @@ def despite_quota(path: str, gigabytes: float | None, work: Callable[..., object
     except (OSError, RuntimeError, subprocess.CalledProcessError):
         if not (shutil.which("btrfs") and is_one(path) and has_quotas(path)):
             raise
-        limit(path, None)
-        try:
+        with without_quota(path, gigabytes):
             work(*arguments)
-        finally:
-            limit(path, gigabytes)
+
+
+@contextlib.contextmanager
+def writable(snapshot: str) -> Iterator[None]:
+    btrfs("property", "set", "-t", "subvol", snapshot, "ro", "false")
+    try:
+        yield
+    finally:
+        btrfs("property", "set", "-t", "subvol", snapshot, "ro", "true")
 
 
 def used(path: str) -> int:
     """Bytes. Needs quotas."""
-    return int(re.findall(r"(?m)^0/\d+\s+(\d+)", btrfs("qgroup", "show", "--raw", "-f", path))[0])
+    return btrfs_ioctl.referenced(path)
