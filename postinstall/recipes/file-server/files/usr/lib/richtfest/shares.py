@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Samba's configuration. Access is decided per share, so a change of the groups rewrites no file's ACL."""
 import contextlib
+import hashlib
 import os
 import re
 import sys
+from collections.abc import Iterable
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
@@ -15,7 +17,8 @@ DISABLED = "/etc/samba/disabled.conf"
 LOCAL = "/etc/samba/local.conf"
 DOMAIN_SID = "/var/lib/richtfest/domain-sid"
 LOWEST_UID = 10000  # plus the RID
-DOMAIN_ADMINS = 512
+DOMAIN_ADMINS, DOMAIN_USERS = 512, 513
+ADMIT = "/usr/lib/richtfest/smb-admit"
 CONVERTED = "trusted.richtfest.inherits"  # on a share's folder; see share_acl.py
 # The bins are private by their Unix mode.
 BY_SHARE = {"acl_xattr:ignore system acls": "yes", "recycle:repository": f"{BIN}/%H",
@@ -64,6 +67,11 @@ def unix_id(sid: str) -> int:
     return LOWEST_UID + int(rid) if rid and domain == (guest.get(DOMAIN_SID) or domain) else 0
 
 
+def unix_ids(sids: Iterable[str]) -> frozenset[int]:
+    """Of those that belong to the domain."""
+    return frozenset(unix_id(sid) for sid in sids if sid.startswith("S-1-5-21-")) - {0}
+
+
 def groups(share: dict) -> list[str]:
     return [*share.get("write", []), *share.get("read", [])]
 
@@ -81,6 +89,44 @@ def admins(g: dict) -> str:
     if (names := g["settings"].get("admins")) is not None:
         return members(g, names)
     return f"{guest.get(DOMAIN_SID)}-{DOMAIN_ADMINS}" if os.path.exists(DOMAIN_SID) else ""
+
+
+def local_conf() -> str:
+    with contextlib.suppress(FileNotFoundError), open(LOCAL, errors="replace") as file:
+        return file.read().replace("\\\n", "")
+    return ""
+
+
+def has_local_access_rules() -> bool:
+    """Those can name any group."""
+    return bool(re.search(r"(?im)^\s*(valid *users|write *list|admin *users)\s*=", local_conf()))
+
+
+def named_groups_file(path: str) -> str:
+    """See share_groups.py. Samba passes it through a shell, so it does not have the share's name."""
+    return f"/var/lib/samba/richtfest-groups/{hashlib.sha256(path.encode()).hexdigest()[:16]}"
+
+
+def deciding_gids(g: dict, share: dict) -> frozenset[int] | None:
+    """Of the groups that the configuration names for a share, or None if they are not all known."""
+    names = g["settings"].get("admins")
+    sids = [profile_groups.sid(name) for name in [*groups(share), *(names or [])]] + [admins(g)] * (names is None)
+    return unix_ids(sids) if all(sids) and not has_local_access_rules() else None
+
+
+def admission(g: dict, share: dict | None) -> str:
+    """The command that checks a client's ticket; `share` is None for the homes."""
+    if share is None:
+        return ADMIT if has_local_access_rules() else f"{ADMIT} none"
+    if (gids := deciding_gids(g, share)) is None:
+        return ADMIT
+    return " ".join([ADMIT, named_groups_file(folder(share)), *map(str, sorted(gids))])
+
+
+def log_level() -> str:
+    """Adds the recycle module's reports of purged files, for smb_journal.py, to the level in local.conf."""
+    levels = re.findall(r"(?im)^[ \t]*(?:log|debug) *level[ \t]*=[ \t]*(.*)", local_conf())
+    return f"{levels[-1].strip() if levels else 0} recycle:3"
 
 
 def global_options(g: dict) -> dict:
@@ -101,7 +147,8 @@ def global_options(g: dict) -> dict:
         "honor change notify privilege": "yes",  # or a watch on a share would name the files in closed folders
         "recycle:keeptree": "yes", "recycle:versions": "yes", "recycle:exclude": "~$* .~lock.* *.tmp ._*",
         "recycle:directory_mode": "0700",
-        "full_audit:prefix": "%u|%I|%S", "full_audit:success": "unlinkat renameat", "full_audit:failure": "none",
+        "full_audit:prefix": "%u|%I|%S", "full_audit:success": "unlinkat renameat fset_nt_acl",
+        "full_audit:failure": "none",
         "fruit:veto_appledouble": "no", "fruit:nfs_aces": "no", "fruit:metadata": "stream",
         "include": DISABLED,
     }
@@ -113,8 +160,7 @@ def modules(g: dict, path: str, *more: str) -> dict:
         path) else {}
     names = ["full_audit", *["shadow_copy2"] * bool(shadow), *["recycle"] * bool(g["settings"].get("recycle_days")),
              *more, "fruit", "streams_xattr"]
-    return {"path": path, "vfs objects": " ".join(names), **shadow, "preexec": "/usr/lib/richtfest/smb-admit",
-            "preexec close": "yes"}
+    return {"path": path, "vfs objects": " ".join(names), **shadow, "preexec close": "yes"}
 
 
 def sections(g: dict) -> dict[str, dict]:
@@ -126,10 +172,10 @@ def sections(g: dict) -> dict[str, dict]:
         found[share["name"]] = {**modules(g, folder(share), "acl_xattr"), "admin users": managers,
                                 "valid users": f"{members(g, groups(share))} {managers}",
                                 "write list": f"{members(g, share.get('write', []))} {managers}",
-                                **acl_options(folder(share))}
+                                "preexec": admission(g, share), **acl_options(folder(share))}
     if g["settings"].get("home"):
         found["Home"] = {**modules(g, home(g["settings"])), "read only": "no", "hide unreadable": "yes",
-                         "create mask": "0600", "directory mask": "0700",
+                         "create mask": "0600", "directory mask": "0700", "preexec": admission(g, None),
                          "recycle:repository": f"{home(g['settings'])}/%H/{BIN}",
                          # Samba's own test for a file in the bin needs a relative path, and compares only a prefix.
                          "recycle:exclude_dir": f'"{BIN}"'}
@@ -140,12 +186,11 @@ def local_module_options() -> dict[str, dict]:
     """By section, in lower case."""
     found: dict[str, dict] = {}
     options: dict = {}
-    with contextlib.suppress(FileNotFoundError), open(LOCAL, errors="replace") as file:
-        for line in file.read().replace("\\\n", "").splitlines():
-            if header := re.match(r"\s*\[(.*?)\]", line):
-                options = found.setdefault(header[1].strip().lower(), {})
-            elif option := re.match(r"\s*(\w[^=:]*:[^=]*?)\s*=\s*(.*)", line):
-                options[option[1]] = option[2]
+    for line in local_conf().splitlines():
+        if header := re.match(r"\s*\[(.*?)\]", line):
+            options = found.setdefault(header[1].strip().lower(), {})
+        elif option := re.match(r"\s*(\w[^=:]*:[^=]*?)\s*=\s*(.*)", line):
+            options[option[1]] = option[2]
     return found
 
 
@@ -159,4 +204,5 @@ def smb_conf(g: dict) -> str:
     repeated = [(name, {key: value for key, value in options.items() if ":" in key} | local.get(name.lower(), {}))
                 for name, options in own.items() if name != "global"]
     return "# Written by richtfest; changes are overwritten. Add your own options to local.conf.\n" + "".join(
-        section_text(*section) for section in [*own.items(), ("global", {"include": LOCAL}), *repeated])
+        section_text(*section) for section in [*own.items(), ("global", {"include": LOCAL}), *repeated,
+                                               ("global", {"log level": log_level()})])
