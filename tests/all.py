@@ -210,7 +210,7 @@ LAB_GROUPS = {
     "recover": lab_files("recover"),
     "accounts": lab_files("existing_domain", "identity", "office"),
     "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
-    "drives": lab_files("drives", "shares"),
+    "drives": lab_files("drives", "shares", "share_watch"),
     "native": lab_files("native_guests"),
 }
 SEPARATE = [SMOKE, REHEARSAL, TOUR, *(path for files in LAB_GROUPS.values() for path in files)]

@@ -318,11 +318,10 @@ def test_a_ticket_does_not_outlive_a_membership(domain, node, files):
     password = node.hire("fay")
     node.run("group", "add", "payroll", "fay")
     domain.dc.run("kinit", "-c", "/run/fay", "fay", input=password)
-    assert opens()
     node.run("group", "remove", "payroll", "fay")
+    assert opens()  # no share names that group
+    node.run("group", "remove", "office", "fay")
     assert not opens()
-    domain.dc.run("kinit", "-c", "/run/fay", "fay", input=password)
-    assert opens()
     password = node.json("user", "add", "finn")["password"]
     node.run("group", "add", "interns")
     domain.dc.run("samba-tool", "group", "addmembers", "office", "interns")

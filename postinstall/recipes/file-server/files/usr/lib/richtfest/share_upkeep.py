@@ -3,12 +3,13 @@
 import contextlib
 import glob
 import os
-import subprocess
 import sys
 import time
 
 sys.path.insert(0, "/usr/lib/richtfest")
+import acl_changes
 import bin_expiry
+import bin_rescue
 import guest
 import homes
 import member_accounts
@@ -25,6 +26,8 @@ UNIT = "richtfest-shares"
 FAILURE = "/var/lib/richtfest/shares-failure"
 EXPOSED = "/var/lib/richtfest/exposed-files"  # not in the warning, because file names can be confidential
 BINNED = "/var/lib/richtfest/restricted-in-bins"
+WATCH_UNIT = "richtfest-share-watch"
+WATCH_FAILURE = "/run/richtfest-share-watch.failed"  # until the next hourly run has made up for it
 NEARLY_FULL = 0.9
 NAMED_QUOTAS = 5
 
@@ -33,9 +36,11 @@ def configure(settings: dict) -> None:
     """Converting a share with many files takes long, so only empty ones are converted here."""
     timers.install(UNIT, "previous versions and permissions of the shares", "files-upkeep",
                    "OnActiveSec=2min\nOnCalendar=hourly")
+    timers.install_service(WATCH_UNIT, "follow permissions and deletions in the shares", "files-watch")
     with contextlib.suppress(FileNotFoundError):
         os.unlink(bin_expiry.FORMER_RULES)
     tend(settings, only_empty=True)
+    scan_acls(settings, only_empty=True)
 
 
 def list_paths(file: str, paths: set[str]) -> None:
@@ -46,8 +51,18 @@ def has_paths(file: str) -> bool:
     return os.path.exists(file) and os.path.getsize(file) > 0
 
 
+def is_due(share: dict, only_empty: bool) -> bool:
+    return share_acl.available() and not (only_empty and set(os.listdir(shares.folder(share))) - {shares.BIN})
+
+
+def scan_acls(settings: dict, only_empty: bool) -> None:
+    for share in settings.get("shares", []):
+        if is_due(share, only_empty):
+            acl_changes.scan(shares.folder(share))
+
+
 def tend_share(share: dict, settings: dict, only_empty: bool, exposed: set[str]) -> None:
-    if share_acl.available() and not (only_empty and set(os.listdir(shares.folder(share))) - {shares.BIN}):
+    if is_due(share, only_empty):
         share_acl.convert(shares.folder(share), exposed)
     if settings.get("recycle_days"):
         recycle_bins.create(share)
@@ -88,6 +103,10 @@ def update_permissions(settings: dict) -> None:
     samba_config.refresh()  # a conversion closes the default ACLs
 
 
+def update_access(settings: dict) -> None:
+    scan_acls(settings, only_empty=False)
+
+
 def update_versions(settings: dict) -> None:
     for disk in filter(shares.has_versions, sorted(glob.glob("/srv/disk*"))):
         versions.update(disk, settings, int(time.time()))
@@ -96,11 +115,13 @@ def update_versions(settings: dict) -> None:
 def run(settings: dict) -> None:
     """A failure becomes the guest's warning. Versions come last, so that they have the repaired ACLs."""
     failed = []
-    for what, work in (("permissions", update_permissions), ("recycle bins", expire_bins),
-                       ("previous versions", update_versions)):
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(WATCH_FAILURE)
+    for what, work in (("permissions", update_permissions), ("permissions of previous versions", update_access),
+                       ("recycle bins", expire_bins), ("previous versions", update_versions)):
         try:
             work(settings)
-        except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:
+        except subvolumes.FAILURES as why:
             print(repr(why), file=sys.stderr)
             failed.append(what)
     warning = f"{' and '.join(failed)} are not updated; see 'journalctl -u {UNIT}' in the guest"
@@ -126,6 +147,14 @@ def quota_problems(settings: dict) -> list[str]:
             * bool(full)]
 
 
+def watch_problem() -> str | None:
+    is_due_to_run = os.path.exists(guest.DONE) and os.path.exists(f"{timers.UNITS}/{WATCH_UNIT}.service")
+    if os.path.exists(WATCH_FAILURE) or (is_due_to_run and guest.ask("systemctl", "is-active", WATCH_UNIT)[0]):
+        return (f"{WATCH_UNIT}.service has failed, so previous versions may close late, and deletions at a full quota "
+                f"may be permanent; see 'journalctl -u {WATCH_UNIT}' in the guest")
+    return None
+
+
 def acl_problem(g: dict) -> str | None:
     for share in g["settings"].get("shares", []):
         if os.path.isdir(shares.folder(share)) and not shares.is_converted(shares.folder(share)):
@@ -140,5 +169,6 @@ def acl_problem(g: dict) -> str | None:
 def problem() -> str | None:
     g = guest.public()
     binned = f"restricted files were moved into a recycle bin; {BINNED} in the guest lists them" * has_paths(BINNED)
-    found = acl_problem(g), binned, guest.get(FAILURE), versions.problem(), *quota_problems(g["settings"])
+    found = (acl_problem(g), binned, guest.get(FAILURE), watch_problem(), bin_rescue.problem(), versions.problem(),
+             *quota_problems(g["settings"]))
     return "; ".join(filter(None, found)) or None
