@@ -83,6 +83,7 @@ def old(domain):
     server = old_server(domain, "fs01", domain.folder, "10.20.0.200")
     server.plug_in(domain.dc.network, "lan")
     server.found_domain(OLD_STAFF)
+    server.add_share("Chefs")  # its RPC service does not know shares that are added while it runs
     return server
 
 
@@ -197,7 +198,7 @@ def test_a_second_run_brings_the_changes_and_overwrites_nothing_of_ours(site, ol
     assert site.copy(old, "Zwei", "Second")["copied"] == 1  # as after a power cut
 
 
-def test_what_cannot_be_mapped_is_closed_until_it_can(site, old):
+def test_what_cannot_be_mapped_is_closed_until_it_can(domain, site, old):
     new_share(old, "Offen", "mkdir Extern; mkdir Intern; mkdir Own; put /etc/hosts Extern/a; put /etc/hosts Intern/a")
     old.restrict("Offen", "Extern", "OLD\\Externe:ALLOWED/OI|CI/CHANGE")
     old.set_acl("Offen", "Intern", "OLD\\Externe:DENIED/OI|CI/FULL", verb="--add")
@@ -213,9 +214,12 @@ def test_what_cannot_be_mapped_is_closed_until_it_can(site, old):
         old.run("smbcacls", f"//{site.address}/Closed", "Own", "-U", "AD\\boss", *words, PASSWD=site.passwords["boss"])
     old.smbclient("Offen", "put /etc/hosts Own/new")
     report = site.node.json(*site.words(old, "Offen", "closed"), input=PASSWORD)
-    assert "used again" in report["notes"][0] and report["updated"] == 2
+    assert "used again" in report["notes"][0] and report["updated"] == 4
     assert list(map(readers, ("Extern/a", "Intern/a", "Own/new"))) == [["dora"], ["anna", "ben", "clara"], ["anna"]]
+    domain.dc.run("kinit", "-c", "/run/dora", "dora", input=site.passwords["dora"])
     site.node.run("group", "remove", "externe", "dora")
+    assert "ACCESS_DENIED" in domain.dc.run("smbclient", "//files.ad.test.example/Closed", "-N", "-c", "get Extern/a -",
+                                            "--use-krb5-ccache=/run/dora", check=False).stdout
 
 
 def test_the_modes_of_a_nas_keep_their_effect(site, nas):
@@ -279,7 +283,7 @@ def test_a_dry_run_names_the_quota_and_a_full_one_stops_the_import(site, old):
 
 
 def test_a_drive_may_not_admit_more_than_the_old_share(site, old):
-    new_share(old, "Chefs", "put /etc/hosts a")
+    old.smbclient("Chefs", "put /etc/hosts a")
     sids = [old.run("wbinfo", "--name-to-sid", name).stdout.split()[0] for name in ("Personal", "Domain Admins")]
     old.run("sharesec", "Chefs", "--replace", ",".join(f"{sid}:ALLOWED/0/FULL" for sid in sids))
     assert "ben, clara, dora may open Shared" in site.copy(old, "Chefs", "Shared", status=2)["error"]

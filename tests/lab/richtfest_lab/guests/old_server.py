@@ -97,7 +97,7 @@ class OldServer(GuestContainer):
         (folder := self.path(f"/srv/{name}")).mkdir()
         with self.path("/etc/samba/smb.conf").open("a") as file:
             file.write(SHARE.format(name=name, modules=self.modules))
-        self.run("smbcontrol", "all", "reload-config")
+        self.run("smbcontrol", "smbd", "reload-config")
         return folder
 
     def smbclient(self, share: str, commands: str, user: str = "") -> str:

@@ -162,6 +162,7 @@ class Folder:
                       self.descriptor, b"\0" * 8, before.permissions if before and is_chosen else
                       wanted.permissions.digest)
         if stamp != before or context.full or not (is_chosen or have == wanted.permissions):
+            self.outcome.counts["updated"] += bool(before and before.permissions != stamp.permissions)
             if self.writes and not is_chosen:
                 wanted.permissions.apply(task.path)
             is_complete = False
@@ -186,14 +187,14 @@ class Folder:
         for finding in wanted.findings - around.findings:
             self.note(finding, name)
         if not name:
-            self.outcome.sids.update(entry.sid for entry in wanted.acl.entries)
+            self.outcome.sids.update([wanted.acl.owner], (entry.sid for entry in wanted.acl.entries))
 
     def translate(self, descriptor: bytes) -> Translated | None:
         """For a file. None if its old ACL is not stored."""
         if descriptor not in self.translated and (old := self.context.old_acls.get(descriptor)):
             self.translated[descriptor] = found = self.context.translator.translate(old, False, self.inside,
                                                                                     self.task.target)
-            self.outcome.sids.update(entry.sid for entry in found.acl.entries)
+            self.outcome.sids.update([found.acl.owner], (entry.sid for entry in found.acl.entries))
         return self.translated.get(descriptor)
 
     def is_excluded(self, name: str) -> bool:

@@ -17,6 +17,8 @@ import import_accounts
 import import_jobs
 import import_start
 import import_writer
+import share_groups
+import share_upkeep
 import shares
 import subvolumes
 from account_hook import Refused
@@ -108,7 +110,9 @@ class Run:
     def take(self, task: Task, outcome: Outcome, accounts: dict[str, Account], used: set[str]) -> None:
         self.growth[task.target] += outcome.counts.pop("growth", 0)
         self.counts.update(outcome.counts)
-        self.sids |= outcome.sids
+        if self.writes and task.target.has_acls and outcome.sids - self.sids:
+            self.sids |= outcome.sids
+            share_groups.note(task.target.root, outcome.sids)
         self.accounts.used |= used
         if accounts.keys() - self.accounts.known.keys():
             self.accounts.known |= accounts
@@ -129,6 +133,8 @@ class Run:
                 self.feed(pool, todo, report)
         if self.writes:
             guest.run("sync", "--file-system", self.first.path)
+        if self.writes and (self.counts["updated"] or self.counts["removed"]):  # it closes their previous versions
+            guest.systemctl("--no-block", "start", f"{share_upkeep.UNIT}.service")
 
     def feed(self, pool: concurrent.futures.Executor, todo: list[Task], report: Callable[[dict], None]) -> None:
         running: set[concurrent.futures.Future] = set()

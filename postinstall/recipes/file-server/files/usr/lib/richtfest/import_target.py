@@ -20,7 +20,7 @@ from import_accounts import Directory, User
 from import_metadata import digest
 from import_report import Finding, closed, lost
 
-DOMAIN_USERS = shares.LOWEST_UID + 513
+DOMAIN_USERS = shares.LOWEST_UID + shares.DOMAIN_USERS
 REMOVED = "(deleted on the old server)"
 
 
