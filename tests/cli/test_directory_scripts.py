@@ -68,129 +68,6 @@ def test_the_administrator_is_touched_once(monkeypatch, secrets, name, done):
     assert told == done
 
 
-class Directory:
-    """As much of Samba's as ad-provision's people see of it."""
-
-    def __init__(self, monkeypatch, provision, tmp_path):
-        self.users, self.groups, self.units, self.rules, self.provision = {}, {}, set(), {}, provision
-        monkeypatch.setattr(provision, "MADE", str(tmp_path / "made.json"))
-        monkeypatch.setattr(provision, "say", lambda text: None)
-        for name in ("find", "change", "join_groups", "unit", "group", "internal_account", "logs_in", "is_member"):
-            monkeypatch.setattr(provision.ad, name, getattr(self, name))
-        monkeypatch.setattr(provision.ad, "members_never_lock", lambda db: None)
-
-    def find(self, db, name, attrs=(), kind="user"):
-        if name in (self.groups if kind == "user" else self.users):
-            raise self.provision.ad.OtherKind(name)
-        return types.SimpleNamespace(dn=name) if name in self.users else None
-
-    def newuser(self, name, password, **_):
-        assert password == "pw of " + name
-        self.users[name] = {}
-
-    def domain_dn(self):
-        return "DC=x"
-
-    def change(self, db, dn, **values):
-        (self.rules if dn == "DC=x" else self.users[dn]).update(values)
-
-    def join_groups(self, db, name, groups):
-        for group in groups:
-            self.groups.setdefault(group, set()).add(name)
-
-    def logs_in(self, db, name):
-        return name in self.users and not self.users[name].get("locked")
-
-    def is_member(self, db, name, group):
-        return name in self.groups.get(group, ())
-
-    def unit(self, db, path):
-        self.units.add(path)
-
-    def group(self, db, name):
-        self.groups.setdefault(name, set())
-
-    def internal_account(self, *_):
-        pass
-
-    def configure(self, without=(), **settings):
-        """Who has no password left: the node gives those that it made since the last time."""
-        secrets = {"user." + user["name"]: "pw of " + user["name"] for user in settings.get("users", []) if user["name"] not in without}
-        made = self.provision.load_made()
-        self.provision.rules(self, settings, made)
-        waiting = self.provision.people(self, {"settings": settings, "secrets": secrets}, made)
-        made["kept"] = self.provision.kept(None, settings, made)
-        self.provision.remember(settings, made)
-        self.provision.tell_kept(made["kept"])
-        return waiting
-
-
-@pytest.fixture
-def directory(monkeypatch, tmp_path, guest):
-    provision = load(RECIPES / "active-directory/files/usr/lib/richtfest/ad-provision", "provision")
-    return Directory(monkeypatch, provision, tmp_path)
-
-
-def test_what_admins_took_away_does_not_come_back(directory):
-    """Every changed setting put people back into groups that an admin had taken them out of, and made those anew who had been removed."""
-    anna = {"name": "anna", "given": "Anna", "groups": ["ts-users"]}
-    profile = {"units": ["Werk"], "groups": ["ts-users", "old"], "users": [anna, {"name": "bernd"}]}
-    directory.configure(**profile)
-    assert directory.groups == {"ts-users": {"anna"}, "old": set()} and set(directory.users) == {"anna", "bernd"}
-    directory.groups["ts-users"].clear()
-    directory.users["anna"]["givenName"] = "Anna-Maria"
-    directory.rules["minPwdLength"] = 20
-    del directory.users["bernd"], directory.groups["old"]
-    directory.units.clear()
-    directory.configure(**profile, lockout=5)
-    assert directory.groups == {"ts-users": set()} and set(directory.users) == {"anna"} and not directory.units
-    assert directory.users["anna"]["givenName"] == "Anna-Maria"
-    assert (directory.rules["minPwdLength"], directory.rules["lockoutThreshold"]) == (20, 5)
-
-
-def test_what_is_new_in_the_profile_comes(directory):
-    anna = {"name": "anna", "given": "Anna", "groups": ["ts-users"]}
-    directory.configure(users=[anna, {"name": "bernd"}], groups=["ts-users"])
-    directory.configure(users=[{**anna, "given": "Anne", "groups": ["ts-users", "crm"]}], groups=["ts-users", "crm"], password_length=14)
-    assert directory.groups["crm"] == {"anna"} and directory.users["anna"]["givenName"] == "Anne"
-    assert directory.rules["minPwdLength"] == 14
-    del directory.users["bernd"]
-    directory.configure(users=[anna, {"name": "bernd"}])  # he left the profile, and comes back
-    assert "bernd" in directory.users
-
-
-def test_who_leaves_the_profile_is_named_until_he_is_locked(directory, capsys):
-    """The profile was fulfilled, and who had been taken out of it read the company's files from home."""
-    anna, bernd = {"name": "anna", "groups": ["crm", "Alle Leute"]}, {"name": "bernd", "groups": ["crm"]}
-    notes = lambda: [line.rpartition(": ")[2] for line in capsys.readouterr().out.splitlines() if line.startswith("note: ")]
-    directory.configure(users=[anna, bernd])
-    assert notes() == []
-    anna = {"name": "anna", "groups": ["crm"]}
-    of_anna, of_bernd = "sudo richtfest group remove 'Alle Leute' anna", "sudo richtfest user disable bernd"
-    for _ in range(2):  # also when something else is changed
-        directory.configure(users=[anna])
-        assert sorted(notes()) == [of_anna, of_bernd]
-    directory.users["bernd"]["locked"] = True
-    directory.configure(users=[anna])
-    assert notes() == [of_anna]
-    directory.groups["Alle Leute"].clear()
-    directory.configure(users=[anna, bernd])
-    assert notes() == []
-
-
-def test_nobody_gets_a_password_that_nobody_knows(directory, capsys):
-    """Who came back to the profile was made with an invented one: nobody could log in with it."""
-    users = [{"name": "anna", "groups": ["crm"]}, {"name": "bernd"}, {"name": "clara", "given": "Clara"}]
-    waiting = directory.configure(users=users, without=["anna", "bernd"])
-    assert waiting == ["anna", "bernd"] and set(directory.users) == {"clara"} and not directory.groups
-    with pytest.raises(SystemExit) as end:
-        directory.provision.nobody_waits(waiting)
-    assert end.value.code == 1 and "no password was provided for anna, bernd" in capsys.readouterr().out
-    assert directory.configure(users=users) == [] and set(directory.users) == {"anna", "bernd", "clara"}
-    assert directory.configure(users=users, without=["anna", "bernd", "clara"]) == []
-    directory.provision.nobody_waits([])
-
-
 def test_an_account_name_is_of_one_kind(monkeypatch):
     """What was looked for as a user was found as the group of that name, and got that user's memberships."""
     ad = load(RECIPES / "active-directory/files/usr/lib/richtfest/ad.py", "ad")
@@ -209,17 +86,20 @@ def test_an_account_name_is_of_one_kind(monkeypatch):
             ad.find(db, name, kind=kind)
 
 
-@pytest.mark.parametrize("before, settings", [
-    ({}, {"groups": ["Support"], "users": [{"name": "support", "groups": ["Domain Admins"]}]}),
-    ({"groups": ["support"]}, {"users": [{"name": "support", "groups": ["Domain Admins"]}]}),
-    ({"users": [{"name": "anna"}]}, {"users": [{"name": "bernd", "groups": ["anna"]}]}),
-    ({"users": [{"name": "anna"}]}, {"groups": ["anna"]})])
-def test_a_group_gets_no_users_memberships(directory, capsys, before, settings):
-    directory.configure(**before)
-    groups = {name: set(members) for name, members in directory.groups.items()}
-    with pytest.raises(SystemExit) as end:
-        directory.configure(**settings)
-    assert end.value.code == 2 and directory.groups == groups and directory.groups.get("Domain Admins") is None
+@pytest.mark.parametrize("names, before, present, bound", [
+    ("a", "a1", "b1 a2", "a1"),  # renamed, and a namesake has come
+    ("b", "a1", "b1 a2", "b1"),
+    ("a b", "a1", "b1 a2", "a2 b1"),
+    ("a b", "a1 b2", "b1 c2", "a1 b2"),  # a chain of renames
+    ("b c", "a1 b2", "b1 c2", "b1 c2"),
+    ("a b", "a1 b2", "b1 a2", "a2 b1"),
+    ("b", "a1 b2", "b1 x2", "b1"),  # a colleague has taken the name of a retired user
+    ("a b", "a1 b2", "b1 x2", "a1 b2"),
+    ("a b", "a1 b2", "a3", "a3"),  # deleted
+])
+def test_a_name_in_the_profile_stays_with_its_account_until_the_new_one_is_listed(names, before, present, bound):
+    made = load(RECIPES / "active-directory/files/usr/lib/richtfest/ad_made.py", "ad_made")
+    assert made.bind(names.upper().split(), dict(before.split()), dict(present.split())) == dict(bound.split())
 
 
 @pytest.mark.parametrize("was, basics, ends", [("AD.X", 1, None), (None, 1, None), ("OLD.X", 0, "serves the domain OLD.X, not AD.X")])

@@ -103,16 +103,6 @@ def group(db, name):
         guest.say(f"created group {name}")
 
 
-def logs_in(db, name):
-    """Is there an account of a person, and is it not locked?"""
-    from samba import dsdb
-    try:
-        found = find(db, name, ["userAccountControl"])
-    except OtherKind:
-        return False
-    return found is not None and not int(str(found["userAccountControl"][0])) & dsdb.UF_ACCOUNTDISABLE
-
-
 def is_member(db, account, name):
     try:
         me, them = find(db, account), find(db, name, ["member"], "group")

@@ -63,7 +63,7 @@ def describe(db: Any, group: Any, names: dict[str, str]) -> dict:
 def listing(db: Any) -> list[dict]:
     """Of the built-in groups only Domain Admins."""
     names = members(db)
-    return sorted((describe(db, group, names) for group in search(db)
+    return sorted((describe(db, group, names) | {"sid": identity(group)["sid"]} for group in search(db)
                    if not is_built_in(group) or identity(group)["sid"].endswith("-512")),
                   key=lambda group: group["name"].lower())
 
@@ -108,10 +108,18 @@ def groups_of(db: Any, user: Any, nested: bool = False) -> list[Any]:
     return [group for group in found if rid_of(group) != DOMAIN_USERS]
 
 
+def has_member(db: Any, group: Any, user: Any) -> bool:
+    return any(other.dn == group.dn for other in groups_of(db, user, nested=True))
+
+
+def not_a_member(group: Any, user: Any) -> str:
+    return f"{text(user, 'sAMAccountName')} is not a member of {text(group, 'sAMAccountName')}"
+
+
 def leave(db: Any, group: Any, user: Any) -> dict[str, dict]:
     """Refuses to report an end of access that another group still gives."""
     entries = set_member(db, group, user, False)
-    if any(other.dn == group.dn for other in groups_of(db, user, nested=True)):
+    if has_member(db, group, user):
         raise Refused(f"{text(user, 'sAMAccountName')} would stay in {text(group, 'sAMAccountName')} through a nested "
                       "group; remove the user from that group first")
     return entries
@@ -131,9 +139,13 @@ def remove(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]
     """Without users, it deletes the group."""
     group = named(db, name)
     entries: dict[str, dict] = {}
-    for user in users:
-        entries |= leave(db, group, ad_users.person(db, user))
+    persons = [ad_users.person(db, user) for user in users]
+    strangers = [not_a_member(group, user) for user in persons if not has_member(db, group, user)]
+    for user in persons:  # also for those: another tool may have removed them, and their tickets still list the group
+        entries |= leave(db, group, user)
     result: dict = describe(db, named(db, name), members(db)) | {"deleted": not users}
+    if strangers:
+        result |= {"note": "; ".join(strangers), "unchanged": len(strangers) == len(users)}
     if users:
         return result, entries
     if result["built_in"]:

@@ -12,6 +12,7 @@ import account_hook
 import ad
 import ad_changes
 import ad_groups
+import ad_made
 import ad_users
 import guest
 
@@ -117,6 +118,7 @@ def notes() -> dict:
 
 def replay(db: Any, entries: dict[str, dict]) -> None:
     run, before = Replay(db, entries), notes()
+    ad_made.note_replayed(entries)
     run.run()
     if run.conflicts or run.recreated:
         guest.put(NOTES, json.dumps({"at": int(time.time()), "conflicts": run.conflicts or before["conflicts"],
