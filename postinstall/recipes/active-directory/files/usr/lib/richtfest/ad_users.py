@@ -219,14 +219,33 @@ def check(db: Any, user: dict, request: dict, names: set[str]) -> list[str]:
     return missing
 
 
+def former_holders(entries: dict[str, dict]) -> dict[str, dict]:
+    """The node's entries of renamed and retired users, by each name that they have given up; the latest wins."""
+    return {name: entry for key, entry in sorted(entries.items(), key=lambda item: item[1].get("at", 0))
+            if account_hook.is_user(key, entry) for name in entry.get("former", [])}
+
+
+def fate(db: Any, entry: dict | None) -> str | None:
+    """What has become of a name's former holder; None if there is none, or the account was only deleted."""
+    account = with_id(db, entry["id"]) if entry else None
+    if entry and entry.get("retired"):
+        return f"retired as {text(account, 'sAMAccountName')}" if account else "retired and deleted"
+    return f"now called {text(account, 'sAMAccountName')}" if account else None
+
+
 def plan(db: Any, request: dict) -> tuple[list[dict], dict]:
     """The users to create, and the reply of a dry run."""
     names = {user["name"].lower() for user in request["users"]}
     present = {text(entry, "sAMAccountName").lower() for entry in persons(db, attributes=["sAMAccountName"])}
     users, existing, refused, groups = [], [], [], {}
+    former = former_holders(request["revocations"]) if request.get("import") else {}
     for index, user in enumerate(request["users"]):
         if request.get("import") and user["name"].lower() in present:
             existing.append(user["name"])
+            continue
+        if known := fate(db, former.get(user["name"].lower())):
+            refused.append({"index": index, "skipped": True, "message": f"{user['name']} is {known}; for a new person "
+                            "with that name, use 'richtfest user add'"})
             continue
         try:
             groups.update({group.lower(): group for group in check(db, user, request, names)})
