@@ -51,6 +51,10 @@ class Application:
     def follow_profile_groups(self) -> None:
         """After each reading of the directory, which may have changed the SIDs in profile_groups.py."""
 
+    def has_files(self, person: Person) -> bool:
+        """Whether hand_over() may have work. If not, it does not matter what has become of the heir."""
+        return type(self).hand_over is not Application.hand_over
+
     def hand_over(self, person: Person, heir: Person) -> None:
         """Gives a retired person's files to a colleague."""
 
@@ -162,9 +166,10 @@ def heir_of(person: Person) -> Person:
 def hand_over(application: Application, person: Person) -> None:
     failure = ""
     try:
-        application.hand_over(person, heir_of(person))
+        if application.has_files(person):
+            application.hand_over(person, heir_of(person))
     except account_hook.Refused as why:
-        failure = f"{why}; run 'richtfest user retire {person.name} --to COLLEAGUE' again"
+        failure = f"{why}; run 'richtfest user retire {person.name}' with --to COLLEAGUE or --cancel-handover"
     except (OSError, SystemExit, subprocess.SubprocessError) as why:
         print(repr(why), file=sys.stderr)
         failure = f"see 'journalctl -u {UNIT}' in the guest"
@@ -197,23 +202,36 @@ def await_handovers(deadline: float) -> None:
                 guest.ask("systemctl", "start", f"{UNIT}.service", timeout=left)
 
 
+def is_due(person: Person, newer: dict[str, dict]) -> bool:
+    """A handover that has failed is left to the timer, unless the admin has just asked for it again."""
+    return retirement(person) not in stored(HANDOVERS) or any(entry.get("id") == person.id for entry in newer.values())
+
+
 def sync(application: Application, request: dict) -> dict:
-    seconds = request.get("seconds", SEARCH_SECONDS)
+    """A node of an earlier release does not ask for `handovers`, and takes an open one as deferred work."""
+    seconds, separately = request.get("seconds", SEARCH_SECONDS), request.get("handovers")
     with account_hook.locked():
+        newer = account_hook.newer_entries(account_hook.applied(), request["revocations"])
         online, complete = reconcile(application, request["revocations"], seconds / 3)
-    if online:
+    if online and any(not separately or is_due(person, newer) for person in open_handovers()):
         await_handovers(guest.T0 + seconds * 0.75)
-    for person in open_handovers():
-        return {"deferred": stored(HANDOVERS).get(retirement(person)) or
-                f"the files of {person.name} are being handed over"}
-    return {} if complete else {"deferred": "the guest cannot read the domain's groups"}
+    handovers = {person.id: stored(HANDOVERS).get(retirement(person)) or
+                 f"the files of {person.name} are being handed over" for person in open_handovers()}
+    if handovers and not separately:
+        return {"deferred": next(iter(handovers.values()))}
+    return ({"handovers": handovers} if handovers else {}) | (
+        {} if complete else {"deferred": "the guest cannot read the domain's groups"})
+
+
+def bound_groups(request: dict) -> dict:
+    return {"sids": {name: profile_groups.sid(name) for name in request["names"]}}
 
 
 def serve(application: Application) -> None:
     if sys.argv[1:] == ["follow"]:
         follow(application)
     else:
-        account_hook.serve({"sync": lambda request: sync(application, request)})
+        account_hook.serve({"sync": lambda request: sync(application, request), "bound-groups": bound_groups})
 
 
 def configure(g: dict, hook: str) -> None:

@@ -236,6 +236,7 @@ try {
         'revoke' => revoke($request['users']),
         'follow' => follow($request['users']),
         'followGroups' => followGroups($request['groups'], $request['named'], $request['wanted']),
+        'isKnown' => print(json_encode((bool) mappings_of($request['users'][0]))),
         'prepareHandover' => prepareHandover($request['users']),
     };
 } catch (\Throwable $error) {
