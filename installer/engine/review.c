@@ -61,6 +61,8 @@ enum rf_code rf_review_make(struct rf_review *review, const rf_profile *profile,
         return RF_FAILED;
     if (problems->count)
         return RF_BAD_MACHINE;
+    if (on_node)
+        rf_site_explain(review->site);
     review->changes = on_node ? changes_to_stored(review->profile, review->machine->node) : NULL;
     return RF_OK;
 }

@@ -11,6 +11,7 @@
 #include "installer/run/inputs.h"
 #include "postinstall/host/unheeded.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/office/profile_users.h"
 #include "postinstall/operations/pool_connect.h"
 #include "postinstall/plan.h"
 #include "postinstall/uplink/uplink.h"
@@ -315,6 +316,11 @@ int rf_site_new(const rf_profile *profile, const rf_machine *machine, const stru
 const rf_plan *rf_site_plan(const struct rf_site *site)
 {
     return site->plan;
+}
+
+void rf_site_explain(struct rf_site *site)
+{
+    rf_profile_users_explain(site->plan);
 }
 
 enum rf_phase rf_site_phase(const struct rf_site *site)

@@ -19,6 +19,9 @@ int rf_site_new(const rf_profile *profile, const rf_machine *machine, const stru
 /* The whole plan, both phases; lives as long as the site. */
 const rf_plan *rf_site_plan(const struct rf_site *site);
 
+/* Adds to the steps' titles what only the running guests can tell. The site must be that of this node. */
+void rf_site_explain(struct rf_site *site);
+
 /* The phase that `apply` walks on this machine: install in the live system, node on a node. */
 enum rf_phase rf_site_phase(const struct rf_site *site);
 

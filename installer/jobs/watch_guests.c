@@ -131,7 +131,7 @@ int rf_watch_guests(rf_error **err)
     rf_autojson json_t *load = rf_load_sample(node.model, NULL); /* a failure only leaves a gap in the graphs */
     if (load)
         rf_load_record(node.model, load, NULL);
-    json_decref(rf_enforce_here(node.model, runner, false));
+    json_decref(rf_enforce_here(node.model, runner, false, NULL));
     rf_condition_check_all(node.model);
     return alone ? maintain(node.model, err) : 0;
 }

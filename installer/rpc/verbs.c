@@ -31,7 +31,8 @@ static int enforce_revocations(const struct rf_rpc_request *request, json_t **re
     rf_autoonnode struct rf_on_node node = {0};
     if (rf_on_node_open(&node, err) < 0 || rf_revocations_merge(node.model, request->args, err) < 0)
         return -1;
-    *ret_result = rf_enforce_here(node.model, request->runner, true);
+    *ret_result =
+        rf_enforce_here(node.model, request->runner, true, rf_json_string(request->args, RF_ENFORCE_HANDOVER));
     return 0;
 }
 

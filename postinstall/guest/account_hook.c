@@ -59,13 +59,13 @@ static int sync_once(const struct rf_node_guest *guest, rf_agent *agent, char **
     if (!entries)
         return -1;
     rf_autofree char *stamp = rf_revocations_stamp(guest, entries);
-    rf_autojson json_t *request = json_pack("{s:s,s:O,s:i}", "action", "sync", "revocations", entries, "seconds",
-                                            (int)rf_guest_answer_seconds(guest, SYNC_SECONDS));
+    rf_autojson json_t *request = json_pack("{s:s,s:O,s:b,s:i}", "action", "sync", "revocations", entries, "handovers",
+                                            true, "seconds", (int)rf_guest_answer_seconds(guest, SYNC_SECONDS));
     rf_autojson json_t *reply = rf_account_call(guest, agent, request, SYNC_SECONDS, err);
     if (!reply)
         return -1;
     *ret_deferred = rf_strdup(rf_json_string(reply, "deferred"));
-    return rf_revocations_record(guest, *ret_deferred ? NULL : stamp, NULL, err);
+    return rf_revocations_record(guest, *ret_deferred ? NULL : stamp, NULL, json_object_get(reply, "handovers"), err);
 }
 
 static int sync_within(const struct rf_node_guest *guest, rf_agent *agent, unsigned patience, char **ret_deferred,
@@ -80,7 +80,7 @@ static int sync_within(const struct rf_node_guest *guest, rf_agent *agent, unsig
         if (rf_error_code(why) == RF_FAILED && rf_now() < deadline)
             continue;
         rf_autofree char *text = rf_error_text(why), *line = rf_probe_last_line(text);
-        rf_revocations_record(guest, NULL, line, NULL);
+        rf_revocations_record(guest, NULL, line, NULL, NULL);
         return rf_fail(err, RF_FAILED, "%s", text);
     }
 }

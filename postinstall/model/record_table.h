@@ -46,7 +46,7 @@ RECORD(RF_REC_UNTOLD, GUEST "untold.json", MIB, 0, SHARED | SAVED,
        "For a guest without `configure`: the values from its seed, or those that the admin was asked to apply")
 RECORD(RF_REC_FORMER_ADMINS, GUEST "former-admins.json", MIB, 0, SHARED | SAVED,
        "For such a guest: earlier admins, whose keys it may still accept")
-RECORD(RF_REC_REVOKED, GUEST "revocations.json", 4 * KIB, 0, SHARED | SAVED,
+RECORD(RF_REC_REVOKED, GUEST "revocations.json", 64 * KIB, 0, SHARED | SAVED,
        "Which version of the list of disabled users the guest has applied, or why that failed")
 RECORD(RF_REC_AFTER_RESTORE, GUEST "after-restore", 64 * KIB, 0, SHARED | SAVED,
        "Present until the recipe's hook has run after a restore; holds the reason if it failed")

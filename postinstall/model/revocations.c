@@ -129,16 +129,21 @@ int rf_revocations_set(const struct rf_node_guest *controller, const char *user,
     return store_locked(controller, entries, err);
 }
 
-bool rf_revocations_disabled(const rf_node_model *model, const char *user)
+bool rf_revocations_block(const rf_node_model *model, const char *user, const char *device)
 {
     rf_autojson json_t *list = rf_revocations_load(model, NULL);
     for (size_t i = 0; i < model->profile->guests_count; i++)
-        if (rf_entries_block(json_object_get(list, model->profile->guests[i].name), user))
+        if (rf_entries_block(json_object_get(list, model->profile->guests[i].name), user, device))
             return true;
     for (size_t i = 0; i < model->profile->directories_count; i++)
-        if (rf_entries_block(json_object_get(list, model->profile->directories[i].name), user))
+        if (rf_entries_block(json_object_get(list, model->profile->directories[i].name), user, device))
             return true;
     return !list;
+}
+
+bool rf_revocations_disabled(const rf_node_model *model, const char *user)
+{
+    return rf_revocations_block(model, user, "");
 }
 
 int rf_revocations_add_key(const rf_node_model *model, const char *key, rf_error **err)
@@ -203,10 +208,12 @@ char *rf_revocations_stamp(const struct rf_node_guest *guest, const json_t *entr
 }
 
 /* The first failure is kept, because an alert with a changed text is sent again. */
-int rf_revocations_record(const struct rf_node_guest *guest, const char *stamp, const char *failure, rf_error **err)
+int rf_revocations_record(const struct rf_node_guest *guest, const char *stamp, const char *failure,
+                          const json_t *handovers, rf_error **err)
 {
     rf_autofree char *known = rf_record_string(rf_guest_record(guest, RF_REC_REVOKED), "failure");
-    rf_autojson json_t *record = json_pack("{s:s*,s:s*}", "applied", stamp, "failure", failure);
+    rf_autojson json_t *record =
+        json_pack("{s:s*,s:s*,s:O*}", "applied", stamp, "failure", failure, "handovers", handovers);
     if (failure && (known || !rf_revocations_pending(guest)))
         return 0;
     return rf_record_save(rf_guest_record(guest, RF_REC_REVOKED), record, err);
@@ -220,6 +227,12 @@ bool rf_revocations_pending(const struct rf_node_guest *guest)
     rf_autofree char *stamp = rf_revocations_stamp(guest, entries),
                      *applied = rf_record_string(rf_guest_record(guest, RF_REC_REVOKED), "applied");
     return !applied || strcmp(applied, stamp) != 0;
+}
+
+char *rf_revocations_handover(const struct rf_node_guest *guest, const char *id)
+{
+    rf_autojson json_t *record = id ? rf_record_load(rf_guest_record(guest, RF_REC_REVOKED)) : NULL;
+    return record ? rf_strdup(rf_json_string(json_object_get(record, "handovers"), id)) : NULL;
 }
 
 char *rf_revocations_failure(const struct rf_node_guest *guest)

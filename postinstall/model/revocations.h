@@ -31,7 +31,11 @@ int rf_revocations_set(const struct rf_node_guest *controller, const char *user,
 int rf_revocations_store(const struct rf_node_guest *controller, const json_t *read, const json_t *entries,
                          rf_error **err);
 
-/* Whether a domain of the profile has disabled a user who has or had that name. Also true if the list is damaged. */
+/* Whether a domain of the profile has disabled the owner of a VPN peer with that `user` and public key; see
+ * rf_entries_block. Also true if the list is damaged. */
+bool rf_revocations_block(const rf_node_model *model, const char *user, const char *device);
+
+/* The same for the name alone. */
 bool rf_revocations_disabled(const rf_node_model *model, const char *user);
 
 /* The list also holds the public keys of lost VPN devices, under a name that no guest can have. */
@@ -51,11 +55,17 @@ json_t *rf_revocations_of(const struct rf_node_guest *guest, rf_error **err);
 /* Identifies `entries` together with the guest's current disk. The caller frees it. */
 char *rf_revocations_stamp(const struct rf_node_guest *guest, const json_t *entries);
 
-/* Records that the hook has applied the entries with that stamp, or why it failed. One of the two is NULL. */
-int rf_revocations_record(const struct rf_node_guest *guest, const char *stamp, const char *failure, rf_error **err);
+/* Records that the hook has applied the entries with that stamp, or why it failed. One of the two is NULL.
+ * `handovers` is that member of the hook's reply, or NULL. */
+int rf_revocations_record(const struct rf_node_guest *guest, const char *stamp, const char *failure,
+                          const json_t *handovers, rf_error **err);
 
 /* Whether there are entries that the guest's disk may lack. */
 bool rf_revocations_pending(const struct rf_node_guest *guest);
+
+/* Why the guest had not handed over the files of the user with that GUID at its last reply, or NULL. That does not make
+ * it pending. The caller frees it. */
+char *rf_revocations_handover(const struct rf_node_guest *guest, const char *id);
 
 /* Why pending entries could not be applied, or NULL. The caller frees it. */
 char *rf_revocations_failure(const struct rf_node_guest *guest);

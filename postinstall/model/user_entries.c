@@ -8,7 +8,7 @@
 #include <time.h>
 #include <uuid.h>
 
-enum { RENAMES_MAX = 100 };
+enum { RENAMES_MAX = 100, RETIRED_DIGITS = 8 };
 
 static bool is_disabled(const json_t *entry)
 {
@@ -71,14 +71,36 @@ static bool had_name(const json_t *entry, const char *name)
     return rf_json_contains(former, name);
 }
 
-bool rf_entries_block(const json_t *entries, const char *name)
+/* Earlier releases recorded no devices. */
+static bool may_own(const json_t *entry, const char *device)
+{
+    const json_t *devices = json_object_get(entry, "devices");
+    return !json_is_array(devices) || rf_json_contains(devices, device) ||
+           rf_json_contains(json_object_get(entry, "presumed"), device);
+}
+
+const char *rf_entry_retired_as(const json_t *entries, const char *name)
+{
+    const char *suffix = strrchr(name, '.'), *key;
+    json_t *entry;
+    if (!suffix || strlen(++suffix) != RETIRED_DIGITS)
+        return NULL;
+    json_object_foreach((json_t *)entries, key, entry)
+    {
+        if (rf_json_integer(entry, "retired", 0) && rf_starts_with(rf_json_field(entry, "id"), suffix))
+            return key;
+    }
+    return NULL;
+}
+
+bool rf_entries_block(const json_t *entries, const char *name, const char *device)
 {
     const char *key;
     json_t *entry;
     json_object_foreach((json_t *)entries, key, entry)
     {
         if (is_disabled(entry) && rf_entry_is_live(entry) && !rf_json_integer(entry, "retired", 0) &&
-            (strcmp(key, name) == 0 || had_name(entry, name)))
+            (strcmp(key, name) == 0 || (had_name(entry, name) && may_own(entry, device))))
             return true;
     }
     return false;
@@ -89,8 +111,9 @@ bool rf_entries_block(const json_t *entries, const char *name)
 static void put(json_t *entries, const char *key, const json_t *base, const json_t *change)
 {
     const json_t *previous = json_object_get(entries, key);
-    json_t *entry = json_pack("{s:b,s:b,s:s,s:s,s:s,s:[],s:i,s:s}", "disabled", false, "by_profile", false, "id", "",
-                              "sid", "", "renamed", "", "former", "retired", 0, "heir", "");
+    json_t *entry =
+        json_pack("{s:b,s:b,s:s,s:s,s:s,s:[],s:i,s:s,s:n,s:n}", "disabled", false, "by_profile", false, "id", "", "sid",
+                  "", "renamed", "", "former", "retired", 0, "heir", "", "devices", "presumed");
     json_object_update(entry, (json_t *)base);
     json_object_set_new(entry, "by_name", json_boolean(!json_object_get(change, "id") && !strchr(key, ':')));
     json_object_set_new(entry, "removed", json_boolean(rf_json_true(previous, "removed")));

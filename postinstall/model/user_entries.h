@@ -5,6 +5,9 @@
  * that was given up keeps an entry without `id`, whose `renamed` is the person's next key. If another account has taken
  * the name and the person's own is unknown, the key is NAME:GUID. `by_name` says that `id` was not looked up for the
  * latest change, which is meant for whoever has the name.
+ *
+ * `devices` has the public keys of the VPN peers that had the person's name at a rename or disabling. `presumed` has
+ * those that had a former name the last time, and no other known owner.
  */
 #pragma once
 
@@ -23,8 +26,11 @@ json_t *rf_entry_of(const json_t *entries, const char *key, const char *id);
 /* The key under which the last holder of the name `key` is now. Borrowed from the arguments. */
 const char *rf_entry_successor(const json_t *entries, const char *key);
 
-/* Whether a disabled person has or had that name. A retired one has given it up. */
-bool rf_entries_block(const json_t *entries, const char *name);
+/* The key of the retired person whom the guests call `name`, which is NAME.XXXXXXXX; or NULL. Borrowed. */
+const char *rf_entry_retired_as(const json_t *entries, const char *name);
+
+/* Whether a disabled person has that name, or had it and owns the VPN key `device`. A retired one has given it up. */
+bool rf_entries_block(const json_t *entries, const char *name, const char *device);
 
 /* Gives the entry of `key` a new time and the members of `change`. If that has an `id`, the person's entry is moved to
  * `key` first, and another person's away from it. */

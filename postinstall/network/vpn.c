@@ -104,9 +104,17 @@ static bool is_revoked(const rf_node_model *model, const struct rf_peer *peer)
     return rf_revocations_has_key(model, public);
 }
 
+char *rf_vpn_peer_key(const rf_node_model *model, const struct rf_peer *peer)
+{
+    char public[RF_VPN_KEY];
+    public_of(model, peer, public);
+    return rf_strdup(public);
+}
+
 static bool is_blocked(const rf_node_model *model, const struct rf_peer *peer)
 {
-    return (peer->user && rf_revocations_disabled(model, peer->user)) || is_revoked(model, peer);
+    rf_autofree char *key = rf_vpn_peer_key(model, peer);
+    return (peer->user && rf_revocations_block(model, peer->user, key)) || is_revoked(model, peer);
 }
 
 /* A revoked key that this node has generated is replaced. */

@@ -52,6 +52,9 @@ int rf_vpn_revoke(const rf_node_model *model, const struct rf_peer *peer, rf_err
 /* Revokes every key whose private half the node stores, including its own. The step `vpn` replaces them. */
 int rf_vpn_revoke_generated(const rf_node_model *model, rf_error **err);
 
+/* The peer's public key, or "" if it has none yet. The caller frees it. */
+char *rf_vpn_peer_key(const rf_node_model *model, const struct rf_peer *peer);
+
 /* Whether the node is the peers' DNS server: a public hostname is limited to the VPN, so it must resolve to an address
  * inside the tunnel, and no domain controller answers the peers. Pure. */
 bool rf_vpn_uses_node_dns(const rf_node_model *model);

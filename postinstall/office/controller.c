@@ -8,7 +8,7 @@
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/model/directories.h"
 
-enum { QUICK_SECONDS = 10 };
+enum { QUICK_SECONDS = 10, PING_SECONDS = 5 };
 
 json_t *rf_controller_call(const struct rf_node_guest *controller, json_t *request, unsigned seconds, rf_error **err)
 {
@@ -30,6 +30,15 @@ json_t *rf_controller_call(const struct rf_node_guest *controller, json_t *reque
     json_t *reply = rf_account_call(controller, agent, owned, seconds, err);
     json_object_del(reply, "revocations");
     return reply;
+}
+
+json_t *rf_account_ask(const struct rf_node_guest *guest, json_t *request, rf_error **err)
+{
+    rf_autojson json_t *owned = request;
+    rf_autoagent rf_agent *agent = rf_agent_anywhere(guest);
+    if (rf_agent_ping(agent, PING_SECONDS, err) < 0)
+        return NULL;
+    return rf_account_call(guest, agent, owned, RF_CONTROLLER_SECONDS, err);
 }
 
 static json_t *find(const struct rf_node_guest *controller, const char *name, const char *id, unsigned seconds,

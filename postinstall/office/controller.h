@@ -10,6 +10,9 @@ enum { RF_CONTROLLER_SECONDS = 60 };
  * the controller refuses the request; an existing domain takes none. */
 json_t *rf_controller_call(const struct rf_node_guest *controller, json_t *request, unsigned seconds, rf_error **err);
 
+/* The same for a question to any guest with that hook, which gives up soon if the guest does not answer. */
+json_t *rf_account_ask(const struct rf_node_guest *guest, json_t *request, rf_error **err);
+
 /* {name, key, id, sid, disabled} of the account with the GUID `id` or else that name; either may be NULL. Also works in
  * an existing domain. The error is RF_USAGE if there is no such user. */
 json_t *rf_controller_find(const struct rf_node_guest *controller, const char *name, const char *id, rf_error **err);

@@ -45,7 +45,14 @@ static void *enforce_in_guest(void *data)
     return NULL;
 }
 
-json_t *rf_enforce_here(const rf_node_model *model, rf_runner *runner, bool all)
+static void add_handover(json_t *missed, const struct rf_node_guest *guest, const char *leaver)
+{
+    rf_autofree char *reason = rf_guest_is_local(guest) ? rf_revocations_handover(guest, leaver) : NULL;
+    rf_autojson json_t *open = reason ? json_pack("{s:{s:s}}", RF_ENFORCE_HANDOVER, guest->asked->name, reason) : NULL;
+    json_object_update_recursive(missed, open);
+}
+
+json_t *rf_enforce_here(const rf_node_model *model, rf_runner *runner, bool all, const char *leaver)
 {
     rf_autofree struct guest_job *jobs = rf_alloc((model->guests_count + 1) * sizeof(*jobs));
     rf_autofree char *vpn = rf_format("the VPN on %s", model->profile->node.id);
@@ -62,6 +69,8 @@ json_t *rf_enforce_here(const rf_node_model *model, rf_runner *runner, bool all)
         pthread_join(jobs[i].thread, NULL);
         if (rf_revocations_pending(jobs[i].guest))
             add_reason(missed, jobs[i].guest->asked->name, jobs[i].error);
+        else
+            add_handover(missed, jobs[i].guest, leaver);
         rf_error_free(jobs[i].error);
     }
     return missed;
@@ -70,6 +79,7 @@ json_t *rf_enforce_here(const rf_node_model *model, rf_runner *runner, bool all)
 struct cluster_job {
     const rf_node_model *model;
     rf_runner *runner;
+    const char *leaver;
     json_t *missed;
 };
 
@@ -77,6 +87,8 @@ static void *enforce_on_peers(void *data)
 {
     const struct cluster_job *job = data;
     rf_autojson json_t *list = rf_revocations_load(job->model, NULL);
+    if (job->leaver)
+        json_object_set_new(list, RF_ENFORCE_HANDOVER, json_string(job->leaver));
     const struct rf_rpc_call call = {RF_ENFORCE_VERB, list, NODE_SECONDS};
     rf_autojson json_t *answers = rf_rpc_all(job->model->cluster, job->runner, &call);
     const char *id;
@@ -84,23 +96,24 @@ static void *enforce_on_peers(void *data)
     json_object_foreach(answers, id, answer)
     {
         rf_autofree char *place = rf_format("node %s", id);
-        if (json_object_update(job->missed, rf_rpc_result(answers, id)) < 0 && json_object_size(list))
+        if (json_object_update_recursive(job->missed, rf_rpc_result(answers, id)) < 0 && json_object_size(list))
             json_object_set_new(job->missed, place, json_string(rf_json_string(answer, "error") ?: "no valid reply"));
     }
     return NULL;
 }
 
-json_t *rf_enforce_everywhere(const rf_node_model *model, rf_runner *runner)
+json_t *rf_enforce_everywhere(const rf_node_model *model, rf_runner *runner, const char *leaver)
 {
     if (!model->cluster)
-        return rf_enforce_here(model, runner, true);
-    struct cluster_job job = {model, runner, json_object()};
+        return rf_enforce_here(model, runner, true, leaver);
+    struct cluster_job job = {model, runner, leaver, json_object()};
     pthread_t thread;
     if (pthread_create(&thread, NULL, enforce_on_peers, &job) != 0)
         abort();
-    json_t *missed = rf_enforce_here(model, runner, true);
+    json_t *missed = rf_enforce_here(model, runner, true, leaver);
     pthread_join(thread, NULL);
-    json_object_update_new(missed, job.missed);
+    json_object_update_recursive(missed, job.missed);
+    json_decref(job.missed);
     /* If the leader is down, it is among the missed nodes, and the next synchronization tries again. */
     rf_enforce_share(model, &(struct rf_step_env){.runner = runner}, NULL);
     return missed;

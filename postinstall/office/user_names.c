@@ -7,6 +7,7 @@
 #include "postinstall/model/user_entries.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/office/controller.h"
+#include "postinstall/office/user_devices.h"
 #include "postinstall/office/user_file.h"
 #include "postinstall/office/users.h"
 #include "profiles/values/system_names.h"
@@ -30,7 +31,7 @@ static json_t *last_holder(const struct rf_node_guest *controller, const json_t 
                            rf_error **err)
 {
     rf_autofree char *lower = rf_spell_lower(name);
-    const char *key = rf_entry_successor(entries, lower);
+    const char *key = rf_entry_retired_as(entries, lower) ?: rf_entry_successor(entries, lower);
     const json_t *entry = json_object_get(entries, key);
     rf_autoerror rf_error *why = NULL;
     json_t *user = rf_controller_find(controller, name, rf_json_string(entry, "id"), &why);
@@ -103,23 +104,9 @@ static bool is_in_profile(const struct rf_node_guest *controller, const char *na
     return false;
 }
 
-/* The profile's peers that have one of the person's names. */
-static json_t *peers_of(const rf_profile *profile, const json_t *entry, const char *key)
+static json_t *steps_after_rename(const struct rf_node_guest *controller, const char *from, const char *to,
+                                  const json_t *peers)
 {
-    rf_autojson json_t *names = json_pack("{s:b}", key, true);
-    for (size_t i = 0; i < json_array_size(json_object_get(entry, "former")); i++)
-        rf_name_set_add(names, json_array_get(json_object_get(entry, "former"), i));
-    json_t *peers = json_array();
-    for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
-        if (json_object_get(names, profile->access.vpn.peers[i].user))
-            json_array_append_new(peers, json_string(profile->access.vpn.peers[i].name));
-    return peers;
-}
-
-static json_t *steps_after_rename(const struct rf_node_guest *controller, const char *from, const char *to)
-{
-    rf_autofree char *key = rf_spell_lower(from);
-    rf_autojson json_t *peers = peers_of(controller->node->profile, NULL, key);
     json_t *steps = json_pack("[o]", json_sprintf("Have the user log in as %s, also on phones and sync clients.", to));
     if (is_in_profile(controller, from))
         json_array_append_new(steps, json_sprintf("Replace %s with %s in the profile's settings.users.", from, to));
@@ -155,12 +142,16 @@ json_t *rf_user_rename(const struct rf_node_guest *controller, const char *name,
     rf_autojson json_t *target = checked_name(controller, user, to, err), *change = identifiers(user);
     if (!target)
         return NULL;
-    rf_entry_change(entries, rf_json_string(user, "key"), change);
+    const char *key = rf_json_string(user, "key");
+    rf_autojson json_t *devices =
+        rf_user_devices(controller, rf_entry_of(entries, key, rf_json_string(user, "id")), key);
+    rf_user_devices_record(devices, change, NULL);
+    rf_entry_change(entries, key, change);
     record_name(entries, user, target, false);
     if (rf_revocations_store(controller, read, entries, err) < 0 ||
         rename_in_domain(controller, entries, user, target, err) < 0)
         return NULL;
-    json_t *steps = steps_after_rename(controller, name, to);
+    json_t *steps = steps_after_rename(controller, name, to, json_object_get(devices, "peers"));
     if (rf_json_true(user, "disabled"))
         json_array_set_new(steps, 0, json_sprintf("The account stays disabled until 'richtfest user enable %s'.", to));
     return json_pack("{s:s,s:s,s:o}", "name", to, "previous", name, "manual", steps);
@@ -172,16 +163,28 @@ static bool has_other_heir(const json_t *entry, const json_t *heir)
     return heir && earlier && *earlier && strcmp(earlier, rf_json_string(heir, "id") ?: "") != 0;
 }
 
+/* Whether a guest lacks the latest entries, or still has files to hand over for the person with that one. */
+static bool is_unfinished(const struct rf_node_guest *controller, const json_t *entry)
+{
+    const rf_node_model *model = controller->node;
+    rf_autojson json_t *pending = rf_users_pending(controller);
+    for (size_t i = 0; i < model->guests_count; i++) {
+        rf_autofree char *reason = rf_revocations_handover(&model->guests[i], rf_json_string(entry, "id"));
+        if (reason)
+            return true;
+    }
+    return json_array_size(pending);
+}
+
 static json_t *find_heir(const struct rf_node_guest *controller, const json_t *entries, const json_t *user,
                          const char *name, rf_error **err)
 {
     rf_autojson json_t *heir = rf_controller_find(controller, name, NULL, err);
     const json_t *entry = rf_entry_of(entries, rf_json_string(heir, "key"), rf_json_string(heir, "id"));
     const json_t *own = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
-    rf_autojson json_t *pending = rf_users_pending(controller);
     if (!heir)
         return NULL;
-    if (has_other_heir(own, heir) && !json_array_size(pending))
+    if (has_other_heir(own, heir) && !is_unfinished(controller, own))
         rf_fail(err, RF_USAGE,
                 "the files were already handed over; move the folders from-%s from the colleague who has them",
                 rf_json_string(user, "name"));
@@ -197,11 +200,10 @@ static json_t *find_heir(const struct rf_node_guest *controller, const json_t *e
 
 static bool repeats_pending(const struct rf_node_guest *controller, const json_t *entry, const char *heir)
 {
-    rf_autojson json_t *pending = rf_users_pending(controller);
-    rf_autojson json_t *found =
-        heir && json_array_size(pending) ? rf_controller_find(controller, heir, NULL, NULL) : NULL;
-    return json_array_size(pending) &&
-           (!heir || json_equal(json_object_get(found, "id"), json_object_get(entry, "heir")));
+    if (!is_unfinished(controller, entry))
+        return false;
+    rf_autojson json_t *found = heir ? rf_controller_find(controller, heir, NULL, NULL) : NULL;
+    return !heir || json_equal(json_object_get(found, "id"), json_object_get(entry, "heir"));
 }
 
 /* A name that was given up may since have had a holder whom another tool has renamed or deleted. So it stands for its
@@ -215,7 +217,8 @@ static int check_retirable(const struct rf_node_guest *controller, const json_t 
     rf_autofree char *key = rf_spell_lower(name);
     const bool holds_name = entry == json_object_get(entries, key) &&
                             (rf_json_true(user, "gone") || (rf_json_true(entry, "disabled") && !retired));
-    if (!rf_json_true(user, "earlier") || holds_name || (retired && repeats_pending(controller, entry, heir)))
+    if (!rf_json_true(user, "earlier") || holds_name || rf_entry_retired_as(entries, key) ||
+        (retired && repeats_pending(controller, entry, heir)))
         return 0;
     return rf_fail(err, RF_USAGE,
                    "the domain has no user '%s'; a former one is %s %s. If you mean that person, use that name", name,
@@ -278,29 +281,51 @@ static int store_retirement(const struct rf_node_guest *controller, const json_t
     return target ? rename_in_domain(controller, entries, user, target, err) : 0;
 }
 
-json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name, const char *heir, rf_error **err)
+static int check_cancellable(const struct rf_node_guest *controller, const json_t *entry, const char *name,
+                             rf_error **err)
+{
+    if (rf_json_integer(entry, "retired", 0) && (!*rf_json_field(entry, "heir") || is_unfinished(controller, entry)))
+        return 0;
+    return rf_fail(err, RF_USAGE, "%s has no unfinished handover to cancel", name);
+}
+
+/* After the first time, a peer with one of the names may be a newcomer's. */
+static json_t *devices_to_revoke(const struct rf_node_guest *controller, const json_t *entry, const char *name)
+{
+    rf_autofree char *key = rf_spell_lower(name);
+    return rf_json_integer(entry, "retired", 0) ? json_pack("{s:[]}", "peers")
+                                                : rf_user_devices(controller, entry, key);
+}
+
+json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name, const char *heir, bool cancel,
+                       rf_error **err)
 {
     rf_autojson json_t *entries = rf_revocations_of(controller, err);
     rf_autojson json_t *user = entries ? find(controller, entries, name, err) : NULL;
     if (!user || check_retirable(controller, entries, user, name, heir, err) < 0)
         return NULL;
+    const json_t *entry = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
     const bool renames = !controller->existing && !rf_json_true(user, "gone");
     rf_autojson json_t *colleague = heir ? find_heir(controller, entries, user, heir, err) : NULL;
-    rf_autojson json_t *target = renames && (colleague || !heir) ? checked_name(controller, user, NULL, err) : NULL;
-    if ((heir && !colleague) || (renames && !target))
+    if ((heir && !colleague) || (cancel && check_cancellable(controller, entry, name, err) < 0))
         return NULL;
-    const json_t *entry = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
-    rf_autofree char *key = rf_spell_lower(name);
-    /* After the first time, a peer with that name may be a newcomer's. */
-    rf_autojson json_t *peers =
-        rf_json_integer(entry, "retired", 0) ? json_array() : peers_of(controller->node->profile, entry, key);
-    rf_autojson json_t *change = retirement(entry, user, colleague);
+    rf_autojson json_t *target = renames ? checked_name(controller, user, NULL, err) : NULL;
+    if (renames && !target)
+        return NULL;
+    rf_autojson json_t *devices = devices_to_revoke(controller, entry, name),
+                       *change = retirement(entry, user, colleague);
+    const json_t *peers = json_object_get(devices, "peers");
     const char *note =
         has_other_heir(entry, colleague) ? "the earlier colleague keeps the files that were already handed over" : NULL;
+    rf_autojson json_t *result =
+        json_pack("{s:s*,s:s,s:s,s:s*,s:s?,s:O,s:o}", "note", note, "name", rf_json_string(target ?: user, "name"),
+                  "previous", name, "id", rf_json_string(user, "id"), "heir", rf_json_string(colleague, "name"),
+                  "peers", peers, "manual", steps_after_retiring(controller, name, peers));
+    rf_user_devices_record(devices, change, result);
+    if (cancel)
+        json_object_set_new(change, "heir", json_string(""));
     if (revoke_peers(controller->node, peers, err) < 0 ||
         store_retirement(controller, entries, user, target, change, err) < 0)
         return NULL;
-    return json_pack("{s:s*,s:s,s:s,s:s?,s:O,s:o}", "note", note, "name", rf_json_string(target ?: user, "name"),
-                     "previous", name, "heir", rf_json_string(colleague, "name"), "peers", peers, "manual",
-                     steps_after_retiring(controller, name, peers));
+    return RF_STEAL(result);
 }

@@ -9,5 +9,7 @@
 json_t *rf_user_rename(const struct rf_node_guest *controller, const char *name, const char *to, rf_error **err);
 
 /* Disables the user, revokes the keys of the user's VPN peers and frees the name. `heir` gets the files, and may be
- * NULL. Returns the same plus "heir" and "peers". The account may have been deleted. */
-json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name, const char *heir, rf_error **err);
+ * NULL. `cancel` drops the unfinished handover of a retired user. Returns the same plus "id", "heir" and "peers". The
+ * account may have been deleted. */
+json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name, const char *heir, bool cancel,
+                       rf_error **err);

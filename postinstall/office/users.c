@@ -7,6 +7,7 @@
 #include "postinstall/model/revocations.h"
 #include "postinstall/model/user_entries.h"
 #include "postinstall/office/controller.h"
+#include "postinstall/office/user_devices.h"
 #include "postinstall/office/user_names.h"
 
 #include <string.h>
@@ -101,11 +102,18 @@ json_t *rf_users_list(const struct rf_node_guest *controller, rf_error **err)
                      rf_users_pending(controller));
 }
 
-static int set_disabled(const struct rf_node_guest *controller, const json_t *user, bool disabled, rf_error **err)
+/* `result` may get a note. */
+static int set_disabled(const struct rf_node_guest *controller, const json_t *user, bool disabled, json_t *result,
+                        rf_error **err)
 {
+    rf_autojson json_t *entries = rf_revocations_of(controller, NULL);
+    rf_autojson json_t *devices =
+        disabled ? rf_user_devices(controller, entry_of(entries, user), rf_json_string(user, "key")) : NULL;
     rf_autojson json_t *change = json_pack("{s:b,s:b,s:s*,s:s*}", "disabled", disabled, "by_profile", false, "id",
                                            rf_json_string(user, "id"), "sid", rf_json_string(user, "sid"));
-    if (!disabled)
+    if (disabled)
+        rf_user_devices_record(devices, change, result);
+    else
         json_object_update_new(change, json_pack("{s:i,s:s}", "retired", 0, "heir", ""));
     return rf_revocations_set(controller, rf_json_string(user, "key"), change, err);
 }
@@ -188,18 +196,18 @@ json_t *rf_user_disable(const struct rf_node_guest *controller, const char *name
         user = assumed_user(controller, name);
     if (!user)
         return pass_on(&why, err);
-    json_t *result = set_disabled(controller, user, true, err) < 0 ? NULL : result_of(user);
+    rf_autojson json_t *result = result_of(user);
     rf_autofree char *reason = controller->existing ? rf_error_text(why) : NULL;
     if (reason)
         json_object_set_new(result, "note", json_sprintf("the name is not verified: %s", reason));
-    return result;
+    return set_disabled(controller, user, true, result, err) < 0 ? NULL : RF_STEAL(result);
 }
 
 /* Release 0.2.0 freed the name of a deleted or renamed user with `user enable`. That still works, but the user stays
  * disabled, with links and devices. */
 static json_t *free_name(const struct rf_node_guest *controller, const char *name, rf_error **err)
 {
-    json_t *result = rf_user_retire(controller, name, NULL, err);
+    json_t *result = rf_user_retire(controller, name, NULL, false, err);
     json_object_set_new(result, "name", json_string(name));
     json_object_set_new(result, "note",
                         json_sprintf("no account is called %s, so its disabled user was retired to free the name; next "
@@ -223,7 +231,7 @@ json_t *rf_user_enable(const struct rf_node_guest *controller, const char *name,
     if (!user && controller->existing && rf_error_code(why) != RF_USAGE)
         user = assumed_user(controller, name);
     if (user && is_disabled(entry_of(entries, user)))
-        return set_disabled(controller, user, false, err) < 0 ? NULL : login_result(user);
+        return set_disabled(controller, user, false, NULL, err) < 0 ? NULL : login_result(user);
     return why ? pass_on(&why, err) : login_result(user);
 }
 

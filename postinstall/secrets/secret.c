@@ -225,6 +225,26 @@ json_t *rf_secret_accounts(const struct rf_node_guest *guest)
     return accounts;
 }
 
+static bool is_account(const rf_recipe *recipe, const char *mark, const char *name)
+{
+    return mark && of_account(recipe, mark) && strcasecmp(strchr(mark, '.') + 1, name) == 0;
+}
+
+int rf_secret_rename_account(const struct rf_node_guest *guest, const char *from, const char *to, rf_error **err)
+{
+    rf_autojson json_t *generated = rf_record_load(rf_guest_record(guest, RF_REC_GENERATED));
+    for (size_t i = json_array_size(generated); i--;)
+        if (is_account(guest->recipe, json_string_value(json_array_get(generated, i)), from))
+            json_array_remove(generated, i);
+    size_t count;
+    struct rf_secret *secrets = rf_secret_list(guest, &count);
+    for (size_t i = 0; i < count; i++)
+        if (is_account(guest->recipe, secrets[i].mark, to) && !rf_json_contains(generated, secrets[i].mark))
+            json_array_append_new(generated, json_string(secrets[i].mark));
+    rf_secrets_free(secrets, count);
+    return generated ? rf_record_save(rf_guest_record(guest, RF_REC_GENERATED), generated, err) : 0;
+}
+
 static enum rf_probe secret_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;

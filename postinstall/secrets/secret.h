@@ -44,6 +44,10 @@ int rf_secret_keep(const struct rf_node_guest *guest, const char *key, const cha
  * since the step `secret` last ran. The caller owns it. */
 json_t *rf_secret_accounts(const struct rf_node_guest *guest);
 
+/* Forgets the account `from`. If the settings have `to`, it gets no password, because it keeps that of `from`. Both are
+ * in lower case. Repeatable. */
+int rf_secret_rename_account(const struct rf_node_guest *guest, const char *from, const char *to, rf_error **err);
+
 /* Does it have any that are handed over? */
 bool rf_secret_for_people(const struct rf_node_guest *guest);
 

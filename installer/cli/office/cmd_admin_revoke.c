@@ -139,7 +139,7 @@ static int rotate(struct rf_call *call, rf_error **err)
         puts("The generated passwords and keys are being replaced.");
         rf_user_print_steps(result);
     }
-    const size_t missed = rf_user_enforce(call, result);
+    const size_t missed = rf_user_enforce(call, result, NULL);
     if (call->json)
         rf_print_json(json_incref(result));
     if (rf_run_argv(rf_call_runner(call), RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), err) <

@@ -27,6 +27,8 @@ static const char *outcome(const json_t *result)
 {
     if (rf_json_true(result, "created"))
         return "created";
+    if (rf_json_true(result, "unchanged"))
+        return "unchanged";
     return rf_json_true(result, "deleted") ? "deleted" : "updated";
 }
 
@@ -49,7 +51,10 @@ static int change(struct rf_call *call, rf_error **err)
     const struct rf_node_guest *controller = rf_user_controller(call, err);
     rf_autojson json_t *result =
         controller ? (removes ? rf_group_remove : rf_group_add)(controller, call->words[0], users, err) : NULL;
-    return result ? rf_user_finish(call, result, &(struct rf_user_outcome){"Group", outcome(result), removes}) : -1;
+    if (result && removes && json_array_size(users) && !rf_json_true(result, "unchanged"))
+        rf_user_explain_drives(controller, result);
+    return result ? rf_user_finish(call, result, &(struct rf_user_outcome){"Group", outcome(result), removes, NULL})
+                  : -1;
 }
 
 const struct rf_subcommand rf_cmd_group_list = {
@@ -74,7 +79,8 @@ const struct rf_subcommand rf_cmd_group_remove = {
     RF_COMMAND("group remove", RF_USER_USAGE " GROUP [USER…]", change),
     .summary = "remove users from a group, or delete an empty group",
     .help =
-        "The access that the group gave ends at once. A group that the profile names is not deleted.\n" RF_USER_PENDING,
+        "The access that the group gave ends at once. A group that the profile uses is not deleted.\n" RF_USER_DRIVES
+        "\n" RF_USER_PENDING,
     RF_USER_COMMAND(RF_USER_OPTIONS),
     .words = {1, RF_MANY, "expected a group name"},
     .check = check_names,

@@ -103,13 +103,13 @@ static int change(struct rf_call *call, rf_error **err)
         verb->change ? verb->change(controller, call->words[0], err) : add(controller, call->words[0], options, err);
     if (result && controller->existing)
         rf_user_print(stderr, "richtfest: note: the account in %s is unchanged; change it there too", controller->zone);
-    static const struct rf_user_outcome freed = {"User", "retired", true};
+    static const struct rf_user_outcome freed = {"User", "retired", true, NULL};
     const struct rf_user_outcome *outcome = json_object_get(result, "previous") ? &freed : &verb->outcome;
     return result ? rf_user_finish(call, result, outcome) : -1;
 }
 
 #define VERB(change, done, revokes)                                                                                    \
-    .variant = &(const struct verb){change, {"User", done, revokes}}, .words = {1, 1, "expected one user name"},       \
+    .variant = &(const struct verb){change, {"User", done, revokes, NULL}}, .words = {1, 1, "expected one user name"}, \
     .effects = RF_CHANGES_USERS
 
 const struct rf_subcommand rf_cmd_user_add = {

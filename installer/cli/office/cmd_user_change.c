@@ -80,8 +80,10 @@ static int set(struct rf_call *call, rf_error **err)
     rf_autojson json_t *result = controller ? rf_user_set(controller, call->words[0], changes, err) : NULL;
     if (!result)
         return -1;
-    const bool revokes = json_object_get(changes, "groups") || options->remove_groups || options->expires;
-    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", "changed", revokes});
+    const bool leaves = json_object_get(changes, "groups") || options->remove_groups;
+    if (leaves)
+        rf_user_explain_drives(controller, result);
+    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", "changed", leaves || options->expires, NULL});
 }
 
 static int rename_user(struct rf_call *call, rf_error **err)
@@ -91,20 +93,29 @@ static int rename_user(struct rf_call *call, rf_error **err)
     if (!result)
         return -1;
     rf_autofree char *done = rf_format("renamed to %s", call->words[1]);
-    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", done, true});
+    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", done, true, NULL});
+}
+
+static int check_heir(struct rf_call *call)
+{
+    const struct rf_user_options *options = call->options;
+    return options->to && options->cancel_handover ? rf_usage(call, "give either --to or --cancel-handover") : 0;
 }
 
 static int retire(struct rf_call *call, rf_error **err)
 {
     const struct rf_user_options *options = call->options;
     const struct rf_node_guest *controller = rf_user_controller(call, err);
-    rf_autojson json_t *result = controller ? rf_user_retire(controller, call->words[0], options->to, err) : NULL;
+    rf_autojson json_t *result =
+        controller ? rf_user_retire(controller, call->words[0], options->to, options->cancel_handover, err) : NULL;
     if (!result)
         return -1;
     rf_autofree char *done = rf_format("retired as %s", rf_json_string(result, "name") ?: "");
     if (options->to)
         rf_append(&done, ", and the files go to %s", options->to);
-    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", done, true});
+    else if (options->cancel_handover)
+        rf_append(&done, ", and keeps the files that were not handed over");
+    return rf_user_finish(call, result, &(struct rf_user_outcome){"User", done, true, rf_json_string(result, "id")});
 }
 
 #define TEXT(member, name, value, help) RF_OPTION_ONCE(struct rf_user_options, member, name, value, help)
@@ -112,7 +123,8 @@ static int retire(struct rf_call *call, rf_error **err)
 const struct rf_subcommand rf_cmd_user_set = {
     RF_COMMAND("user set", "[OPTION…] USER", set),
     .summary = "change a user's names, email address, groups, OU or expiry date",
-    .help = "All changes are made, or none. Leaving a group ends the access that it gave.\n" RF_USER_PENDING,
+    .help = "All changes are made, or none. Leaving a group ends the access that it gave.\n" RF_USER_DRIVES
+            "\n" RF_USER_PENDING,
     RF_USER_COMMAND(
         TEXT(given, "given", "NAME", "the given name"), TEXT(surname, "surname", "NAME", "the surname"),
         TEXT(mail, "mail", "ADDRESS", "the email address"),
@@ -137,13 +149,18 @@ const struct rf_subcommand rf_cmd_user_rename = {
 };
 
 const struct rf_subcommand rf_cmd_user_retire = {
-    RF_COMMAND("user retire", "[--to COLLEAGUE] " RF_USER_USAGE " USER", retire),
+    RF_COMMAND("user retire", "[--to COLLEAGUE | --cancel-handover] " RF_USER_USAGE " USER", retire),
     .summary = "disable a user, hand over the files and free the name",
     .help =
         "The account is renamed, and loses its groups, email address and VPN keys. Without --to the files stay with\n"
         "it; repeat the command with its new name to hand them over later.\n"
-        "Exit status 3: a guest or node was not reached, or is still moving files; it finishes automatically.\n",
-    RF_USER_COMMAND(TEXT(to, "to", "COLLEAGUE", "who gets the home folders and the Nextcloud files"), RF_USER_OPTIONS),
+        "Exit status 3: a guest or node was not reached, or the handover is refused or still running; both are "
+        "retried.\n",
+    RF_USER_COMMAND(TEXT(to, "to", "COLLEAGUE", "who gets the home folders and the Nextcloud files"),
+                    RF_OPTION_FLAG(struct rf_user_options, cancel_handover, "cancel-handover",
+                                   "stop retrying a retired user's unfinished handover"),
+                    RF_USER_OPTIONS),
     .words = {1, 1, "expected one user name"},
+    .check = check_heir,
     .effects = RF_CHANGES_USERS,
 };

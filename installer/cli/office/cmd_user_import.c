@@ -56,17 +56,19 @@ static void print_settings(const json_t *users)
     }
 }
 
-/* Moves the users that the domain has refused to the file's problems. */
+/* Moves the users that the domain has refused to the file's problems, or to its skipped rows. */
 static void take_refused(json_t *file, const json_t *reply)
 {
     const json_t *refused = json_object_get(reply, "refused");
-    json_t *lines = json_object_get(file, "lines"), *problems = json_object_get(file, "problems");
-    const size_t end = json_array_size(problems);
+    json_t *lines = json_object_get(file, "lines"), *problems = json_object_get(file, "problems"),
+           *skipped = json_object_get(file, "skipped");
+    const size_t problems_end = json_array_size(problems), skipped_end = json_array_size(skipped);
     for (size_t i = json_array_size(refused); i--;) {
         const json_t *one = json_array_get(refused, i);
         const size_t index = (size_t)rf_json_integer(one, "index", 0);
+        const bool skips = rf_json_true(one, "skipped");
         json_array_insert_new(
-            problems, end,
+            skips ? skipped : problems, skips ? skipped_end : problems_end,
             json_pack("{s:O?,s:O?}", "line", json_array_get(lines, index), "message", json_object_get(one, "message")));
         json_array_remove(json_object_get(file, "users"), index);
         json_array_remove(lines, index);
@@ -102,7 +104,7 @@ static int import(struct rf_call *call, json_t *file, rf_error **err)
         return rf_fail(err, RF_BAD_PROFILE, "nothing was imported: %s", rf_json_string(refused, "message") ?: "");
     json_object_update_existing(file, reply);
     json_object_set(file, "portal", json_object_get(reply, "portal"));
-    rf_user_enforce(call, file);
+    rf_user_enforce(call, file, NULL);
     rf_audit("user", "imported %zu users", json_array_size(json_object_get(file, "created")));
     return 0;
 }
@@ -194,7 +196,8 @@ const struct rf_subcommand rf_cmd_user_import = {
         run),
     .summary = "create users and their groups from a CSV or LDIF file",
     .help = "Prints USER,PASSWORD for each new user; the passwords are not stored. Existing users are left unchanged,\n"
-            "and disabled, expired or built-in accounts are skipped. All users are created, or none.\n"
+            "and disabled, expired or built-in accounts are skipped. So are the former names of renamed and\n"
+            "retired users. All users are created, or none.\n"
             "Standard error shows which column became which value, and what was left out.\n"
             "VALUE is name, given, surname, display, mail, groups, enabled, disabled, expires or ignore.\n"
             "Exit status 1: the file is ambiguous or has invalid rows, and nothing was imported.\n",

@@ -48,7 +48,7 @@ static int revoke_device(struct rf_call *call, rf_error **err)
         return -1;
     rf_autojson json_t *result = json_pack("{s:s}", "peer", peer->name);
     const bool reset = peer->user && reset_owner(call->node.model, peer, options->directory, result, err) == 0;
-    const size_t missed = rf_user_enforce(call, result);
+    const size_t missed = rf_user_enforce(call, result, NULL);
     json_object_set_new(result, "manual", manual_steps(peer, reset));
     /* It generates the new key, and opens SSH again if this peer was the admins' only way in. */
     rf_run_argv(rf_call_runner(call), RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), NULL);

@@ -6,12 +6,14 @@
 
 struct rf_user_options {
     const char *directory, *given, *surname, *mail, *groups, *add_groups, *remove_groups, *ou, *expires, *clear, *to;
-    bool dry_run, skip_invalid, print, service;
+    bool dry_run, skip_invalid, print, service, cancel_handover;
 };
 
 #define RF_USER_USAGE "[--directory GUEST] [--json]"
 #define RF_USER_PENDING                                                                                                \
     "Exit status 3: a guest or node was not reached; the change is applied there as soon as possible.\n"
+#define RF_USER_DRIVES                                                                                                 \
+    "Leaving a group closes the drives whose settings or ACLs name it, until the next login. Home stays open."
 
 #define RF_USER_OPTIONS                                                                                                \
     RF_OPTION_TEXT(struct rf_user_options, directory, "directory", "GUEST",                                            \
@@ -26,12 +28,17 @@ struct rf_user_options {
 const struct rf_node_guest *rf_user_controller(const struct rf_call *call, rf_error **err);
 
 /* Runs the hooks of all guests, and adds the places that still lack a revocation to `result` as "pending". Prints them
- * on standard error, and returns how many there are. */
-size_t rf_user_enforce(struct rf_call *call, json_t *result);
+ * on standard error, and returns how many there are. Guests that have not handed over the files of `leaver`, a GUID or
+ * NULL, are not counted; they are in "pending" and in "handovers". */
+size_t rf_user_enforce(struct rf_call *call, json_t *result, const char *leaver);
+
+/* After a user has left a group: adds RF_USER_DRIVES to `result` as "drives", if the domain has a file server. */
+void rf_user_explain_drives(const struct rf_node_guest *controller, json_t *result);
 
 struct rf_user_outcome {
     const char *kind, *done; /* "User", "disabled" */
     bool revokes;            /* so the command fails if a guest is missed */
+    const char *leaver;      /* the GUID of a user whose unfinished handover fails it too, or NULL */
 };
 
 /* Brings a change to all guests, audits it, and prints `result`. Returns the exit status. */

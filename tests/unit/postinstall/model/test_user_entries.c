@@ -17,11 +17,14 @@ static void disabling_the_new_name_blocks_devices_under_the_old_one(void **state
     change(entries, "anna", "{\"id\": \"1\"}");
     change(entries, "neu", "{\"id\": \"1\"}");
     assert_string_equal(rf_entry_successor(entries, "anna"), "neu");
-    assert_false(rf_entries_block(entries, "anna") || rf_entry_is_live(json_object_get(entries, "anna")));
+    assert_false(rf_entries_block(entries, "anna", "key") || rf_entry_is_live(json_object_get(entries, "anna")));
     change(entries, "neu", "{\"disabled\": true}");
-    assert_true(rf_entries_block(entries, "anna") && rf_entries_block(entries, "neu"));
+    assert_true(rf_entries_block(entries, "anna", "key") && rf_entries_block(entries, "neu", "key"));
+    change(entries, "neu", "{\"devices\": [\"key\"]}");
+    assert_true(rf_entries_block(entries, "anna", "key") && rf_entries_block(entries, "neu", "other"));
+    assert_false(rf_entries_block(entries, "anna", "other"));
     change(entries, "neu", "{\"retired\": 5}");
-    assert_false(rf_entries_block(entries, "anna"));
+    assert_false(rf_entries_block(entries, "anna", "key"));
 }
 
 static void a_namesake_neither_inherits_nor_replaces_a_disabled_entry(void **state)
@@ -33,7 +36,7 @@ static void a_namesake_neither_inherits_nor_replaces_a_disabled_entry(void **sta
     change(entries, "lena", "{\"id\": \"2\"}");
     assert_true(json_is_false(json_object_get(rf_entry_of(entries, "lena", "2"), "disabled")));
     assert_true(json_is_true(json_object_get(rf_entry_of(entries, "lena.alt", "1"), "disabled")));
-    assert_true(rf_entries_block(entries, "lena"));
+    assert_true(rf_entries_block(entries, "lena", "key"));
 }
 
 static void an_entry_of_release_0_2_0_is_extended(void **state)
