@@ -368,7 +368,8 @@ def test_users_are_edited_renamed_and_retired_and_groups_changed(visit):
     picture(page, "users-and-groups")
     erase = "\ue010" + "\ue003" * 4  # End and Backspace
     for opener, row, text, labels in (("Edit", "anna", f"{erase}\tNeu", ["hr", "crm-users", "Save"]),
-                                      ("Rename", "anna", "neu", ["Rename"]), ("Retire", "anna", "bernd", ["Retire"])):
+                                      ("Rename", "anna", "neu", ["Rename"]), ("Retire", "anna", "bernd", ["Retire"]),
+                                      ("Retire", "max.1", "bernd", ["Cancel the unfinished handover", "Retire"])):
         page.open(opener, row)
         page.type(text)
         for label in labels:
@@ -384,7 +385,8 @@ def test_users_are_edited_renamed_and_retired_and_groups_changed(visit):
     page.wait(lambda: not page.script("return document.querySelector('dialog')"), "the end of the dialog")
     assert [line.replace(" --json --directory dc1", "") for line in changes(page)] == [
         "user set --surname Neu --clear given --add-groups hr --remove-groups crm-users -- anna",
-        "user rename -- anna neu", "user retire --to bernd -- anna", "group add -- --help", "group remove -- hr"]
+        "user rename -- anna neu", "user retire --to bernd -- anna", "user retire --cancel-handover -- max.1",
+        "group add -- --help", "group remove -- hr"]
 
 
 def test_users_are_added_disabled_and_imported(visit, tmp_path):

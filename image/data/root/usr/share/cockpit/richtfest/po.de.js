@@ -230,6 +230,8 @@ cockpit.locale({
         "The user loses all access and VPN keys for good, and the name becomes free.":
             "Der Benutzer verliert dauerhaft jeden Zugriff und seine VPN-Schlüssel; der Name wird frei.",
         "Colleague who gets the files": "Wer die Dateien übernimmt",
+        "Cancel the unfinished handover": "Die offene Übergabe abbrechen",
+        "The handover is not finished: $0": "Die Übergabe ist nicht abgeschlossen: $0",
         "Optional; also possible later": "Optional; auch später möglich",
         "Add group": "Gruppe hinzufügen",
         "Permissions that name this group do not apply to a new one with its name.":

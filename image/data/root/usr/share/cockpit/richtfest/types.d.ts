@@ -134,7 +134,7 @@ interface User { name: string; given: string; surname: string; mail: string; gro
 interface Group { name: string; members: string[]; used_by: string[]; built_in: boolean }
 interface Users { users: User[]; groups: string[]; pending: string[] }
 interface UserResult { name: string; password?: string; portal?: string; pending: Record<string, string>;
-                       manual?: string[]; note?: string }
+                       handovers?: Record<string, string>; manual?: string[]; note?: string; drives?: string }
 interface ImportResult { created: { name: string; password?: string }[]; existing: string[]; groups: string[];
                          portal?: string; encoding: string; columns: { column: string; value: string }[];
                          ignored: string[]; notes: { line?: number; message: string }[];

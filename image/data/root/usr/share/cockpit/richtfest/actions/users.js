@@ -41,15 +41,17 @@ function userCommand(directory) {
 const portalNote = portal => portal && h("p", {}, _("Users must first change their password at $0", portal));
 
 /** @param {string} title @param {UserResult} result */
-function showResult(title, { name, password, portal, pending, manual = [], note }) {
+function showResult(title, { name, password, portal, pending, handovers = {}, manual = [], note, drives }) {
     const missed = Object.entries(pending).map(([place, reason]) =>
-        alert("warning", _("The latest changes have not reached: $0", place), reason));
+        alert("warning", place in handovers ? _("The handover is not finished: $0", place)
+                                            : _("The latest changes have not reached: $0", place), reason));
     const login = password && [facts([[_("User"), name], [_("Password"), h("code", { id: "password" }, password)]]),
                                h("p", {}, _("The password is shown only now.")), portalNote(portal)];
     const steps = manual.length > 0 && [h("strong", {}, _("Left to do")),
                                         h("ul", {}, manual.map(step => h("li", {}, step)))];
-    if (login || missed.length || steps || note)
-        openDialog(() => ({ title, body: [login, note && alert("warning", note), missed, steps],
+    if (login || missed.length || steps || note || drives)
+        openDialog(() => ({ title, body: [login, note && alert("warning", note), missed, steps,
+                                          drives && h("p", {}, drives)],
                             closeLabel: _("Close") }));
 }
 
@@ -153,16 +155,19 @@ export function renameUser(directory, name) {
     });
 }
 
-/** @param {string} directory @param {string} name */
-export function retireUser(directory, name) {
-    const heir = field("");
+/** @param {string} directory @param {User} user */
+export function retireUser(directory, { name, retired }) {
+    const heir = field(""), cancel = field(false);
+    const choice = () => cancel.value ? ["--cancel-handover"] : heir.value.trim() ? ["--to", heir.value.trim()] : [];
     confirm(directory, "retire", {
         title: `${_("Retire")}: ${name}`,
         label: _("Retire"),
         danger: true,
         body: () => [h("p", {}, _("The user loses all access and VPN keys for good, and the name becomes free.")),
-                     textInput(_("Colleague who gets the files"), heir, _("Optional; also possible later"))],
-        words: () => [...heir.value.trim() ? ["--to", heir.value.trim()] : [], "--", name],
+                     !cancel.value &&
+                         textInput(_("Colleague who gets the files"), heir, _("Optional; also possible later")),
+                     retired && checkbox(_("Cancel the unfinished handover"), cancel)],
+        words: () => [...choice(), "--", name],
     });
 }
 

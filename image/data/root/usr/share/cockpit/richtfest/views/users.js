@@ -35,7 +35,7 @@ function userRow(directory, user, groups) {
     return [user.name, [`${user.given} ${user.surname}`, h("div.rf-nowrap", {}, subtle(user.mail))],
             row(user.groups.map(tag)), state(verdict(user)),
             h("div.rf-actions", {}, !user.retired && current,
-              small(_("Retire"), () => retireUser(directory, user.name)))];
+              small(_("Retire"), () => retireUser(directory, user)))];
 }
 
 /** @param {string} directory @param {Users} domain */
