@@ -208,7 +208,7 @@ LAB_GROUPS = {
     "operations": lab_files("hazards", "operations", "pools", "release_state", "replication", "restore",
                             "shared_pools"),
     "recover": lab_files("recover"),
-    "accounts": lab_files("existing_domain", "identity", "office"),
+    "accounts": lab_files("existing_domain", "identity", "identity_profile", "office"),
     "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
     "drives": lab_files("drives", "shares", "share_watch"),
     "native": lab_files("native_guests"),

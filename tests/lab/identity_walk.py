@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Random user operations with few names, so that they are reused. After each, every guest must match a model."""
+"""Random user operations with few names, so that they are reused. After each, every guest must match a model.
+
+The profile lists some of the users, often by a name that they no longer have, and is edited and applied too."""
 
 import dataclasses
 
 from identity_office import cloud_client, cloud_marks, crm_session, crm_user, home_marks, smb, wait_listening
+
+from richtfest_lab.guests.domain import SHARED
 
 
 @dataclasses.dataclass
@@ -16,6 +20,9 @@ class Person:
     member: bool = True
     disabled: bool = False
     retired: bool = False
+    surname: str = ""
+    entry: dict = None  # in the profile
+    applied: dict = None  # the last entry that was applied, also after leaving the profile
 
     def admitted(self):
         return self.member and not self.disabled
@@ -26,6 +33,7 @@ class Walk:
         self.node, self.random, self.domain, self.prefix = node, random, node.domain, prefix
         self.crm, self.cloud = node.guests["crm"], node.guests.get("cloud")
         self.people, self.status = [], 0
+        node.apply(users=[])  # without the users of an earlier walk
 
     def staff(self):
         return [person for person in self.people if not person.retired]
@@ -38,10 +46,55 @@ class Walk:
         print(*words, flush=True)
         return self.node.json(*words, status=self.status)
 
+    def apply(self, *expected):
+        users = [person.entry for person in self.people if person.entry]
+        print("apply", users, flush=True)
+        assert self.node.apply(users=users) == list(expected)
+        assert not self.node.catch_up()
+
+    def update_profile(self):
+        """As the commands advise. It changes nothing in the domain."""
+        for person in self.people:
+            person.entry = person.entry | {"name": person.name} if person.entry and not person.retired else None
+        self.apply()
+
+    def edit_profile(self):
+        """Only what differs from the person's last entry takes effect."""
+        person, expected = self.random.choice(self.staff()), []
+        if not person.entry or self.has_swapped_names():
+            self.update_profile()
+        last = person.applied or {"surname": None, "groups": []}
+        entry = {"name": (person.entry or vars(person))["name"], "groups": self.random.choice([[], ["office"]]),
+                 "surname": self.random.choice(["Alt", "Neu"])}
+        if entry["surname"] not in (last["surname"], person.surname):
+            person.surname = entry["surname"]
+            expected.append(f"set the surname of {person.name} to {person.surname}")
+        if entry["groups"] and not last["groups"] and not person.member:
+            person.member = True
+            expected.append(f"add {person.name} to office (removed earlier by a command)")
+        person.entry = person.applied = entry
+        self.apply(*expected)
+        self.node.follow()
+
+    def has_swapped_names(self):
+        """Then nobody can tell whether the profile is up to date."""
+        stale = [person for person in self.staff() if person.entry and person.entry["name"] != person.name]
+        return any(person.name == other.entry["name"] for person in stale for other in stale)
+
+    def create(self, person):
+        if not self.random.randrange(2):
+            person.password = self.node.hire(person.name)
+            return
+        self.update_profile()
+        person.entry = person.applied = {"name": person.name, "surname": person.surname, "groups": ["office"]}
+        self.people.append(person)
+        self.apply(f"create the user {person.name}", f"add {person.name} to office")
+        self.people.pop()
+
     def hire(self):
         name, mark = self.random.choice(self.free_names()), f"mark-{self.prefix}{len(self.people)}"
         print("hire", name, flush=True)
-        person = Person(name, self.node.hire(name), {mark})
+        self.create(person := Person(name, SHARED, {mark}, surname=name))
         assert smb(self.domain, name, person.password, "Home", f"put /etc/hosts {name}/{mark}") is not None
         person.crm_user = crm_user(crm_session(self.crm, name, person.password))
         assert person.crm_user not in [None, *(other.crm_user for other in self.people)]
@@ -71,6 +124,9 @@ class Walk:
             print("join", person.name, flush=True)
             self.node.run("user", "set", person.name, "--add-groups=office")
         person.member = not person.member
+
+    def marry(self, person):
+        person.surname = self.command("user", "set", person.name, "--surname=Anders")["surname"]
 
     def reset(self, person):
         person.password = self.command("user", "reset", person.name)["password"]
@@ -123,6 +179,10 @@ class Walk:
                 self.hire()
             else:
                 self.random.choice([self.interrupted, self.restored,
-                                    *[lambda: self.change(self.reset, self.rename_outside)] * 3])()
+                                    *[lambda: self.change(self.reset, self.rename_outside, self.marry)] * 4,
+                                    self.edit_profile, self.edit_profile, self.update_profile])()
+            users = self.node.users()
+            assert all((users[person.name]["surname"], users[person.name]["groups"]) ==
+                       (person.surname, ["office"] * (person.member and not person.retired)) for person in self.people)
             for person in self.staff() + [person for person in self.people if person.retired][-1:]:
                 self.check(person)

@@ -567,6 +567,7 @@ def test_the_desktop_follows_a_person(domain, node):
     node.run("user", "add", "jonas")
     assert "may not use the terminal server" in node.run("user", "retire", "jule", "--to=jonas", status=3)
     node.run("group", "add", "office", "jonas")
+    ts.run("systemctl", "start", "richtfest-accounts.service")  # the timer's next run
     assert ts.path("/home/jonas/.profile").exists() and list(ts.path("/home/jonas").glob("from-jule.*"))
     assert not log_in("mail", domain.hire("mail"))
     node.run("group", "remove", "office", "jens")

@@ -17,25 +17,30 @@ import pytest
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.guests.domain import SHARED
 from richtfest_lab.network.relay import copy_both_ways
+from richtfest_lab.network.wireguard import use_wireguard_go
 from richtfest_lab.nodes.container_node import STATE, ContainerNode
 
 LIBRARY = "/run/agent_socket.so"
 VM = ("<domain type='qemu'><name>{}</name><memory unit='MiB'>16</memory><os><type arch='x86_64'>hvm</type></os>"
       "</domain>")
+SETTINGS = ("host", "group", "shares")  # of a member, as far as the commands read them
 CONTROLLER = {"name": "dc1", "recipe": "active-directory",
               "settings": {"realm": "AD.TEST.EXAMPLE", "groups": ["office"]}}
 
 
 class Manager:
-    """`more` is added to the node's profile."""
+    """`more` is added to the node's profile. `vpn` prepares the node for one."""
 
-    def __init__(self, domain, program, existing=None, **more):
+    def __init__(self, domain, program, existing=None, vpn=False, **more):
         self.domain, self.guests, self.unreachable = domain, {}, set()
-        self.profile = {"guests": [] if existing else [CONTROLLER], **more} | (
+        self.profile = {"guests": [] if existing else [dict(CONTROLLER)], **more} | (
             {"directories": [existing]} if existing else {})
         try:
             self.node = domain.enter_context(contextlib.closing(ContainerNode(f"{domain.folder}/node", program)))
+            if vpn:
+                use_wireguard_go(self.node)
         except LabMissing as missing:
             pytest.skip(str(missing))
         self.node.start()
@@ -77,7 +82,7 @@ class Manager:
 
     def adopt(self, guest):
         """A provisioned member."""
-        settings = {key: value for key, value in guest.description["settings"].items() if key in ("host", "group")}
+        settings = {key: value for key, value in guest.description["settings"].items() if key in SETTINGS}
         self.profile["guests"].append({"name": guest.name, "recipe": guest.recipe, "directory": "dc1",
                                        "settings": {key: value for key, value in settings.items() if value}})
         self.configure()
@@ -104,6 +109,30 @@ class Manager:
 
     def users(self):
         return {user["name"]: user for user in self.json("user", "list")["users"]}
+
+    def plan(self, **settings):
+        """Changes the controller's settings in the stored profile. Returns the titles of the open steps by id."""
+        controller = self.profile["guests"][0]
+        controller["settings"] = controller["settings"] | settings
+        self.configure()
+        output = self.run("plan", f"{STATE}/profile.yaml", "--json")
+        return {step["id"]: step["title"] for step in json.loads(output[output.index("[\n"):]) if not step["done"]}
+
+    def apply(self, **settings):
+        """Plans, and does what the step `configure` does. Returns the changes in users and groups that were planned,
+        and keeps the controller's output in `said`. New users get the password SHARED."""
+        changes = self.plan(**settings)["configure/dc1"].partition(": ")[2]
+        description = self.domain.dc.description
+        description["settings"] |= settings
+        description["security-credentials"] |= {f"user.{user['name']}": SHARED for user in settings.get("users", [])}
+        self.said = self.domain.dc.program("ad-provision", "-", given=description).stdout
+        return changes.split(", ") if changes else []
+
+    def apply_through(self, step):
+        """The real `apply`, ended after that step, because the guests' steps need real VMs."""
+        done = self.node.run("env", f"LD_PRELOAD={LIBRARY}", f"RICHTFEST_KILL_AT={step}:after", "richtfest", "apply",
+                             "--node", check=False)
+        assert done.returncode in (-9, 137), done.stdout
 
     def follow(self):
         """What the members' timers do."""
