@@ -32,7 +32,7 @@ def rows(add: Callable[..., None], folder: str, program: str) -> None:
     with Domain(folder) as domain:
         node = Manager(domain.found(), program)
         files = domain.add("files", "file-server", shares=[{"name": "ours", "write": ["office"], "disk": 2}],
-                           recycle_days=30, versions_days=30)
+                           group=None, recycle_days=30, versions_days=30)
         attach_disk(domain, files, 2, 16 << 30)
         files.provision()
         files.run("systemctl", "stop", "richtfest-accounts.timer")

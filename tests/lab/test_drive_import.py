@@ -44,6 +44,7 @@ class Site:
         attach_disk(domain, self.files, 2, 4 << 30)
         self.files.provision()
         self.files.run("systemctl", "stop", "richtfest-shares.timer")
+        del shares[DRIVES.index("Small")]["quota_gb"]  # a profile has whole numbers
         self.node.adopt(self.files)
         self.address = self.files.description["address"]
         for group in ("personal", "azubis"):

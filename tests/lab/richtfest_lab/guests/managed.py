@@ -85,6 +85,8 @@ class Manager:
         settings = {key: value for key, value in guest.description["settings"].items() if key in SETTINGS}
         self.profile["guests"].append({"name": guest.name, "recipe": guest.recipe, "directory": "dc1",
                                        "settings": {key: value for key, value in settings.items() if value}})
+        if any(share.get("disk", 1) > 1 for share in settings.get("shares", [])):
+            self.profile["guests"][-1]["data_disks"] = [{"size": "10 GB"}]
         self.configure()
         self._connect(guest)
         return guest
