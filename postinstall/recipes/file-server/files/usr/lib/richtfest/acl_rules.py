@@ -3,6 +3,7 @@
 to update that when the folder's changes. These rules complete such an update, and never grant a right."""
 import functools
 import operator
+from collections.abc import Callable, Collection
 from typing import NamedTuple
 
 FILES, FOLDERS, NO_PROPAGATE, INHERIT_ONLY, INHERITED = 0x1, 0x2, 0x4, 0x8, 0x10
@@ -12,6 +13,7 @@ EVERYONE, SYSTEM, ADMINISTRATORS = "S-1-1-0", "S-1-5-18", "S-1-5-32-544"
 CREATOR, CREATOR_GROUP, OWNER_RIGHTS, AUTHENTICATED = "S-1-3-0", "S-1-3-1", "S-1-3-4", "S-1-5-11"
 NO_USERS = (SYSTEM, ADMINISTRATORS, CREATOR, CREATOR_GROUP, OWNER_RIGHTS)
 ALLOW = 0
+Wider = Callable[[str], Collection[str]]  # the groups that have all present members of a SID
 
 
 class Entry(NamedTuple):
@@ -56,9 +58,14 @@ def scopes(entry: Entry) -> list[int]:
     return [scope for scope in (FILES, FOLDERS, INHERIT_ONLY) if (entry.flags ^ INHERIT_ONLY) & scope]
 
 
-def granted(entries: list[Entry], wanted: Entry) -> int:
-    """The part of `wanted` that the entries allow too, whoever is in which group."""
-    sids = (wanted.sid, EVERYONE, AUTHENTICATED)
+def no_groups(_: str) -> Collection[str]:
+    """For a result that holds whoever is in which group."""
+    return ()
+
+
+def granted(entries: list[Entry], wanted: Entry, wider: Wider = no_groups) -> int:
+    """The part of `wanted` that the entries allow too."""
+    sids = (wanted.sid, EVERYONE, AUTHENTICATED, *wider(wanted.sid))
     matching = [entry for entry in entries if entry.kind == ALLOW and entry.sid in sids]
     masks = (functools.reduce(operator.or_, (entry.mask for entry in matching if scope in scopes(entry)), 0)
              for scope in scopes(wanted))
@@ -69,8 +76,8 @@ def for_users(entries: list[Entry]) -> list[Entry]:
     return [entry for entry in entries if entry.kind == ALLOW and entry.sid not in NO_USERS]
 
 
-def exceeds(entries: list[Entry], limit: list[Entry]) -> bool:
-    return any(entry.mask & MODIFY & ~granted(limit, entry) for entry in for_users(entries))
+def exceeds(entries: list[Entry], limit: list[Entry], wider: Wider) -> bool:
+    return any(entry.mask & MODIFY & ~granted(limit, entry, wider) for entry in for_users(entries))
 
 
 def protects_from_deletion(entries: list[Entry], parent: list[Entry]) -> bool:
@@ -80,18 +87,18 @@ def protects_from_deletion(entries: list[Entry], parent: list[Entry]) -> bool:
     return bool(denied) or not all(granted(entries, Entry(entry.sid, DELETE)) for entry in deleters)
 
 
-def narrowed(acl: Acl, expected: list[Entry]) -> Acl:
+def narrowed(acl: Acl, expected: list[Entry], wider: Wider) -> Acl:
     """Replaces inherited entries that allow more than the folder's. Not if the folder admits someone new: that would
     either grant a right, or lock out the folder's own users."""
     explicit, present = split(acl)
     denials = [entry for entry in expected if entry.kind != ALLOW and entry not in present]
-    if not present or not (denials or exceeds(present, expected)):
+    if not present or not (denials or exceeds(present, expected, wider)):
         return acl
     users = for_users(expected)
-    if not users or not all(granted(acl.entries, entry) or entry.sid == acl.owner for entry in users):
+    if not users or not all(granted(acl.entries, entry, wider) or entry.sid == acl.owner for entry in users):
         return acl._replace(entries=explicit + denials + present)
     limit = [*acl.entries, Entry(OWNER_RIGHTS, READ_CONTROL, FILES | FOLDERS)]
-    capped = [entry._replace(mask=granted(limit, entry)) if entry.kind == ALLOW else entry for entry in expected]
+    capped = [one._replace(mask=granted(limit, one, wider)) if one.kind == ALLOW else one for one in expected]
     kept = [entry for entry in present if entry.kind != ALLOW]
     return acl._replace(entries=explicit + kept + [entry for entry in capped if entry.mask and entry not in kept])
 
@@ -106,14 +113,14 @@ def with_copies_marked(acl: Acl, expected: list[Entry]) -> Acl:
     return acl._replace(entries=[entry for entry in explicit if marked[entry] not in expected] + present + copies)
 
 
-def repaired(acl: Acl, parent: list[Entry], is_folder: bool) -> tuple[Acl, bool]:
+def repaired(acl: Acl, parent: list[Entry], is_folder: bool, wider: Wider = no_groups) -> tuple[Acl, bool]:
     """Also returns whether the result still admits someone whom the folder excludes, perhaps without intent."""
     if acl.protected:
         return acl._replace(auto_inherited=True), False
     expected = inherited(parent, acl, is_folder)
-    acl = narrowed(acl if acl.auto_inherited else with_copies_marked(acl, expected), expected)
+    acl = narrowed(acl if acl.auto_inherited else with_copies_marked(acl, expected), expected, wider)
     present = split(acl)[1]
-    if exceeds(present if acl.auto_inherited else acl.entries, expected):
+    if exceeds(present if acl.auto_inherited else acl.entries, expected, wider):
         return acl, True
     if acl.auto_inherited or not (present or is_folder):
         return acl, False

@@ -15,6 +15,7 @@ from typing import Any
 sys.path.insert(0, "/usr/lib/richtfest")
 import acl_rules
 import guest
+import member_accounts
 import shares
 from acl_rules import ADMINISTRATORS, CREATOR, EVERYONE, FILES, FOLDERS, FULL, MODIFY, READ, SYSTEM, Acl, Entry
 
@@ -110,11 +111,32 @@ def keep_private(path: str) -> bool:
     return True
 
 
+@functools.lru_cache(maxsize=1)
+def wider_groups(_stamp: int) -> acl_rules.Wider:
+    """An imported share admits a group where others admit Everyone, and its restricted folders a part of that group."""
+    tokens = [{one.sid, *one.groups} for one in member_accounts.known_people().values()
+              if one.present and not one.internal]
+
+    @functools.cache
+    def wider(sid: str) -> set[str]:
+        members = [token for token in tokens if sid in token]
+        return set.intersection(*members) if members else set()
+
+    return wider
+
+
+def repaired(acl: Acl, parent: list[Entry], is_folder: bool) -> tuple[Acl, bool]:
+    """The memberships are read only for an ACL that does not follow from its folder's."""
+    if (result := acl_rules.repaired(acl, parent, is_folder))[1] and os.path.exists(member_accounts.STATE):
+        return acl_rules.repaired(acl, parent, is_folder, wider_groups(os.stat(member_accounts.STATE).st_mtime_ns))
+    return result
+
+
 def repair(path: str, parent: list[Entry], is_folder: bool) -> bool:
     """Returns whether it stays more open than its folder. A client may be changing both, so they are read again."""
-    if acl_rules.repaired(acl := read(path), parent, is_folder) == (acl, False):
+    if repaired(acl := read(path), parent, is_folder) == (acl, False):
         return False
-    better, exposed = acl_rules.repaired(acl, read(os.path.dirname(path)).entries, is_folder)
+    better, exposed = repaired(acl, read(os.path.dirname(path)).entries, is_folder)
     if better != acl == read(path):
         write(path, better)
     return exposed
