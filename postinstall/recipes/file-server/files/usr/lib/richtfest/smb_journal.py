@@ -12,7 +12,7 @@ sys.path.insert(0, "/usr/lib/richtfest")
 import guest
 import shares
 
-CURSOR = "/run/richtfest-share-watch.cursor"
+CURSOR = "/var/lib/richtfest/share-watch.cursor"
 # Windows forbids "|" in names. The paths of a stream and of a folder that Samba is still creating have a colon.
 AUDIT = re.compile(r"([^|]*)\|[^|]*\|[^|]*\|(\w+)\|ok\|([^|]*)(?:\|(.*))?")
 PURGE = re.compile(r"recycle: (?:Could not create directory, purging (.*)\.\.\.$|"
