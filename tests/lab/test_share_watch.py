@@ -46,7 +46,7 @@ def staff(domain, files):
 
 
 def take_version(files, share="data"):
-    tick(files)
+    tick(files, 1)  # an hourly run may have taken a version in this second
     return max(os.listdir(files.path(f"/srv/disk2/versions/shares/{share}")))
 
 
@@ -54,6 +54,7 @@ def restrict(admin, path, acl=HR_ONLY, share="Data"):
     """As the manual says."""
     assert cacls(admin, path, "-I", "remove", share=share)
     assert cacls(admin, path, "--propagate-inheritance", "--set", acl, share=share)
+    assert cacls(admin, path, "-I", "copy", share=share)
 
 
 def reads(user, path, share="Data"):
@@ -179,6 +180,19 @@ def test_a_deletion_that_cannot_reach_the_bin_is_reported(files, staff):
     assert "deleted permanently" in (warning := files.condition()["warning"]) and "secret" not in warning
     assert lost.read_text().endswith("\tAD\\ben\t/srv/shares/office/clash/secret\n") and not lost.stat().st_mode & 0o77
     lost.unlink()
+
+
+STALE_RESCUE = """import os, time, bin_rescue, quota_snapshots
+quota_snapshots.current(folder := "/srv/disk2/shares/data")
+deletion = bin_rescue.Deletion(time.time(), "AD\\\\ben", folder, "/none")
+bin_rescue.rescue([deletion], {"shares": [{"name": "Data", "disk": 2, "quota_gb": 0.001}]})
+os.unlink(bin_rescue.LOST)
+"""
+
+
+def test_a_rescue_does_not_bring_back_a_former_quota(files):
+    files.run("python3", "-c", STALE_RESCUE, PYTHONPATH="/usr/lib/richtfest")
+    files.run("sh", "-ec", "cd /srv/disk2/shares/data; fallocate -l 5M free; rm free")
 
 
 def test_leaving_a_group_closes_only_the_shares_that_name_it(domain, files, staff):

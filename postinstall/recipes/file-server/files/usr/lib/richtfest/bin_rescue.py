@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import btrfs_ioctl
+import guest
 import homes
 import member_accounts
 import quota_snapshots
@@ -109,9 +110,11 @@ def rescue(deletions: list[Deletion], settings: dict) -> None:
         folder = one.root if one.root in by_root else f"{one.root}/{one.path.split('/')[1]}"
         by_folder.setdefault(folder, []).append(one)
     for folder, own in by_folder.items():
-        share = by_root.get(folder)
-        with homes.locked():
-            Rescue(folder, share).run(own, share.get("quota_gb") if share else settings.get("home_quota_gb"))
+        with homes.locked():  # `configure` may have changed the quota since `settings` were read
+            now = guest.public()["settings"]
+            quotas = {shares.folder(share): share.get("quota_gb") for share in now.get("shares", [])}
+            Rescue(folder, by_root.get(folder)).run(own, quotas.get(folder) if folder in by_root else
+                                                    now.get("home_quota_gb"))
 
 
 def problem() -> str | None:
