@@ -93,6 +93,21 @@ const char *rf_entry_retired_as(const json_t *entries, const char *name)
     return NULL;
 }
 
+const char *rf_entry_other_owner(const json_t *entries, const json_t *own, const char *device)
+{
+    const char *key;
+    json_t *entry;
+    if (rf_json_contains(json_object_get(own, "devices"), device))
+        return NULL;
+    json_object_foreach((json_t *)entries, key, entry)
+    {
+        if (rf_entry_is_live(entry) && !rf_json_integer(entry, "retired", 0) &&
+            rf_json_contains(json_object_get(entry, "devices"), device))
+            return key;
+    }
+    return NULL;
+}
+
 bool rf_entries_block(const json_t *entries, const char *name, const char *device)
 {
     const char *key;
@@ -100,7 +115,8 @@ bool rf_entries_block(const json_t *entries, const char *name, const char *devic
     json_object_foreach((json_t *)entries, key, entry)
     {
         if (is_disabled(entry) && rf_entry_is_live(entry) && !rf_json_integer(entry, "retired", 0) &&
-            (strcmp(key, name) == 0 || (had_name(entry, name) && may_own(entry, device))))
+            (strcmp(key, name) == 0 ? !rf_entry_other_owner(entries, entry, device)
+                                    : had_name(entry, name) && may_own(entry, device)))
             return true;
     }
     return false;

@@ -26,6 +26,9 @@ json_t *rf_entry_of(const json_t *entries, const char *key, const char *id);
 /* The key under which the last holder of the name `key` is now. Borrowed from the arguments. */
 const char *rf_entry_successor(const json_t *entries, const char *key);
 
+/* The key of the person whose VPN device this was at a rename, unless it is `own`'s too; or NULL. Borrowed. */
+const char *rf_entry_other_owner(const json_t *entries, const json_t *own, const char *device);
+
 /* The key of the retired person whom the guests call `name`, which is NAME.XXXXXXXX; or NULL. Borrowed. */
 const char *rf_entry_retired_as(const json_t *entries, const char *name);
 

@@ -3,6 +3,8 @@
 
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/model/revocations.h"
+#include "postinstall/model/user_entries.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/office/controller.h"
 
@@ -15,6 +17,7 @@ static bool has_other_holder(const struct rf_node_guest *controller, const json_
 json_t *rf_user_devices(const struct rf_node_guest *controller, const json_t *entry, const char *key)
 {
     const rf_profile *profile = controller->node->profile;
+    rf_autojson json_t *entries = rf_revocations_of(controller, NULL);
     json_t *peers = json_array(), *devices = json_array(), *presumed = json_array(), *spared = json_array();
     json_array_extend(devices, json_object_get(entry, "devices"));
     for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
@@ -24,6 +27,13 @@ json_t *rf_user_devices(const struct rf_node_guest *controller, const json_t *en
             continue;
         rf_autofree char *device = rf_vpn_peer_key(controller->node, peer);
         const bool recorded = rf_json_contains(devices, device);
+        const char *owner = present ? rf_entry_other_owner(entries, entry, device) : NULL;
+        if (owner) {
+            json_array_append_new(spared, json_sprintf("the VPN peer %s is left alone, because it belongs to %s, who "
+                                                       "had this name; otherwise run 'richtfest vpn revoke %s'",
+                                                       peer->name, owner, peer->name));
+            continue;
+        }
         if (!present && !recorded && has_other_holder(controller, entry, peer->user)) {
             json_array_append_new(spared, json_sprintf("the VPN peer %s is left alone, because its user %s is now "
                                                        "another person; otherwise run 'richtfest vpn revoke %s'",
