@@ -127,6 +127,8 @@ static const struct rf_step_ops step_users = {"users", users_probe, users_apply,
 
 static char *describe(const char *user, const json_t *change, const json_t *account)
 {
+    if (rf_json_true(account, "reused"))
+        return rf_format("keep %s (a newcomer; the profile's user of that name was deleted)", user);
     if (account)
         return rf_format(rf_json_true(account, "listed") ? "keep %s (was %s in the profile)"
                                                          : "disable %s (was %s, who is no longer in the profile)",

@@ -189,6 +189,8 @@ def test_a_newcomer_keeps_the_vpn_device(node):
     set_peers(old="vera", late="vera.b", new="vera")
     node.apply_through("vpn")
     assert admitted() == {"old", "late", "new"}
+    assert "peer old is left alone" in node.run("user", "disable", "vera") and admitted() == {"old", "late"}
+    node.run("user", "enable", "vera")
     with node.missing(node.domain.dc):
         node.run("user", "disable", "vera.c", status=3)
     assert not admitted()
@@ -265,3 +267,12 @@ def test_the_namesake_of_a_renamed_group_is_neither_used_nor_left(domain, node, 
     assert "the settings of dc1 use the group crew" in node.run("group", "remove", "crew", status=64)
     assert node.json("group", "remove", "office")["deleted"]
     rename_group(domain, "crew", "office")
+
+
+@pytest.mark.slow
+def test_removing_a_deleted_users_entry_spares_the_newcomer(domain, node):
+    apply(node, {"name": "rita"})
+    domain.dc.run("samba-tool", "user", "delete", node.json("user", "retire", "rita")["name"])
+    node.hire("rita")
+    apply(node)
+    assert not node.users()["rita"]["disabled"]

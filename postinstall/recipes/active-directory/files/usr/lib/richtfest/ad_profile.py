@@ -116,14 +116,18 @@ def describe(now: Comparison, change: Change) -> list[str]:
 
 
 def preview(db: Any, settings: dict) -> dict:
-    """`renamed` has the names that leave the profile, if their accounts have another name by now."""
+    """`renamed` has the names that leave the profile, if their accounts have another name by now. A deleted
+    account is there too if a newcomer has its name."""
     now = Comparison(db, settings, ad_made.load())
     listed = {user["name"].lower() for user in now.users}
+    reused = {name: {"name": name, "key": "", "listed": True, "reused": True}
+              for name, guid in now.made["guids"].items()
+              if name not in listed and guid not in now.accounts and name in now.all_guids}
     return {"changes": [*(f"create the group {name}" for name in now.new_groups()),
                         *(line for change in now.changes() for line in describe(now, change))],
             "renamed": {name: identity(now.accounts[guid]) | {"listed": guid in now.guids.values()}
                         for name, guid in now.made["guids"].items()
-                        if name not in listed and guid in now.accounts and now.name(guid).lower() != name}}
+                        if name not in listed and guid in now.accounts and now.name(guid).lower() != name} | reused}
 
 
 def bound_sids(db: Any, names: list[str]) -> dict[str, str]:
