@@ -15,6 +15,7 @@ from richtfest_lab.guests.container import GuestContainer
 from richtfest_lab.network.pki import Authority
 
 DC, BASE, SHARED = "10.20.0.10", "DC=ad,DC=test,DC=example", "Aa1-shared-password"
+BRIDGE_MAC = "02:00:00:00:00:10"  # otherwise a new port can change it, and the members keep the old one for a while
 NO_ROUTE = "192.0.2.53"  # in the bench; a forwarder on loopback would be the controller itself
 SECRETS = {"directory_service": "Aa1-service-password", "directory_join": "Aa1-join-password"}
 PREFIXES = {"active-directory": "ad", "terminal-server": "ts", "file-server": "files", "password-portal": "portal"}
@@ -74,7 +75,7 @@ class Domain(contextlib.ExitStack):
         settings = {"realm": "AD.TEST.EXAMPLE", "groups": ["office"]}
         self.dc = self._start("active-directory",
                               self.describe("dc1", DC, settings, {"probe": SHARED}, gateway=NO_ROUTE))
-        ip("-n", self.dc.network, "link", "add", "lan", "up", "type", "bridge")
+        ip("-n", self.dc.network, "link", "add", "lan", "up", "address", BRIDGE_MAC, "type", "bridge")
         ip("-n", self.dc.network, "address", "add", f"{DC}/24", "dev", "lan")
 
     def found(self):
