@@ -46,8 +46,8 @@ def test_nobody_gains_a_right_and_with_all_accounts_nobody_loses_one(is_unix, al
         folder, file = random_acl(numbers, rids), random_acl(numbers, rids)
         gate, acl = acls.mapped(folder, accounts)[0].entries, acls.mapped(file, accounts)[0]
         if is_unix and not acls.is_open(gate, new):
-            acl = acls.limited(acl, gate, False, new)
-        acl = acls.stable(acl, gate, False)
+            acl = acls.limited(acl, gate, False, new)[0]
+        acl = acls.stable(acl, gate, False, new)[0]
         assert acls.acl_rules.repaired(acl, gate, False) == (acl, False), "the hourly run would change it"
         for rid in USERS:
             token = {"S-1-1-0", "S-1-5-32-545", *(f"{OLD}-{one}" for one in (513, rid, *members[rid]))}
@@ -56,6 +56,18 @@ def test_nobody_gains_a_right_and_with_all_accounts_nobody_loses_one(is_unix, al
                     not is_unix or acls.grants(folder.entries, token, acls.TRAVERSE))
                 after = acls.grants(acl.entries, new.users[f"n{rid}"].token, right)
                 assert after == before if all_known else after <= before, (folder, file, members[rid], rid)
+
+
+def test_a_group_stays_in_an_acl_if_one_member_cannot_enter_the_folder():
+    new = directory({1100: [1200, 1201], 1101: [1200], 1102: [1201]})
+    acl, findings = acls.limited(Acl(acls.ADMINISTRATORS, "", [Entry(f"{NEW}-6201", acls.FULL)], False),
+                                 [Entry(f"{NEW}-6200", acls.FULL)], False, new)
+    assert acl.entries == [Entry(f"{NEW}-6102", acls.FULL, 0, acls.DENY), Entry(f"{NEW}-6201", acls.FULL)]
+    assert "the permission of n1201 is denied to n1102" in findings.pop().message
+
+
+def test_a_later_map_replaces_only_the_names_that_it_has():
+    assert names.merged({"old\\ben": "-", "old\\max": "-"}, {"max": "1"}) == {"old\\ben": "-", "max": "1"}
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])

@@ -21,7 +21,7 @@ OLD_STAFF = {"anna": ["staff", "Personal"], "ben": ["staff"], "c.mueller": ["sta
 STAFF = {"anna": "office,personal", "ben": "office", "clara": "office,azubis", "dora": "office"}
 OLD_NAMES = {"clara": "c.mueller"}
 MAP = "# old = new\r\nstaff = office\r\nc.mueller;clara\r\n"
-DRIVES = ("Firma", "Second", "Closed", "Nas", "Small", "Shared", "Resume")
+DRIVES = ("Firma", "Second", "Closed", "Nas", "Small", "Shared", "Resume", "Moves", "Used")
 DEEP = "Projekte/" + "/".join(f"Ebene {number} mit einem sehr langen Namen für Übersicht" for number in range(8))
 STAFF_MAY, READERS = "OLD\\staff:ALLOWED/OI|CI/CHANGE", "OLD\\staff:ALLOWED/OI|CI/READ"
 
@@ -69,6 +69,13 @@ class Site:
     def smbclient(self, old, drive, user, commands):
         return old.run("smbclient", f"//{self.address}/{drive}", "-U", f"AD\\{user}", "-c", commands, check=False,
                        PASSWD=self.passwords[user]).stdout
+
+    def restrict(self, old, drive, path):
+        """As the manual says."""
+        for words in (["-I", "remove"], ["--propagate-inheritance", "--set", "ACL:AD\\personal:ALLOWED/OI|CI/CHANGE"],
+                      ["-I", "copy"]):
+            old.run("smbcacls", f"//{self.address}/{drive}", path, "-U", "AD\\boss", *words,
+                    PASSWD=self.passwords["boss"])
 
     def folder(self, drive):
         return self.files.path(f"/srv/disk2/shares/{drive.lower()}")
@@ -146,7 +153,8 @@ def test_a_share_arrives_whole_and_each_user_opens_what_she_could(site, old):
     assert found(first, "failed") == {"Kasse.mdb": "locked: a program has it open"}
     assert "import into Firma is incomplete" in site.files.condition()["warning"]
     second = site.copy(old, "Daten", "Firma")
-    assert second["copied"] == 1 and not second["findings"] and fingerprint(old, "Daten") == untouched
+    assert second["copied"] == 1 and fingerprint(old, "Daten") == untouched
+    assert [one["paths"] for one in second["findings"]] == [["Persönal", "Preise", "Vorlagen", "nur Ben.txt"]]
     assert {"old": "OLD\\Personal", "new": "personal"}.items() <= next(
         row for row in second["accounts"] if "Personal" in row["old"]).items()
     site.files.program("files-upkeep")
@@ -196,7 +204,49 @@ def test_a_second_run_brings_the_changes_and_overwrites_nothing_of_ours(site, ol
     before, after = before_and_after(site, old, "Zwei", "Second", ["Later/a", "Later/moved", "moved", "single"])
     assert after == before and after["ben"] == dict.fromkeys(after["ben"], [])
     site.files.run("sh", "-ec", "cd /srv/disk2/shares/second; touch -r same /run/t; : >same; touch -r /run/t same")
-    assert site.copy(old, "Zwei", "Second")["copied"] == 1  # as after a power cut
+    assert "same" in found(site.copy(old, "Zwei", "Second"), "kept")  # a program may keep a file's time
+    site.files.run("find", "/var/lib/richtfest/import", "-name", "history-*", "-delete")
+    assert "same" not in found(site.copy(old, "Zwei", "Second"), "kept")  # after a power cut in the first run
+    assert (site.folder("Second") / "same").read_text() == old.path("/etc/hosts").read_text()
+    old.run("smbcacls", f"//{old.address}/Zwei", "ours", "-U", old.admin, "--add", "ACL:OLD\\ben:DENIED/0/FULL",
+            PASSWD=PASSWORD)
+    old.smbclient("Zwei", "put /etc/passwd same")
+    with old.opened("Second", "same", site.files, "AD\\ben", site.passwords["ben"]):
+        assert "open on the new drive" in found(site.copy(old, "Zwei", "Second", status=3), "failed")["same"]
+    assert site.copy(old, "Zwei", "Second")["copied"] == 1 and "ben" not in site.readers(old, "Second", "ours")
+
+
+def test_a_move_into_a_restricted_folder_leaves_no_open_copy(site, old):
+    new_share(old, "Umzug", "mkdir HR; mkdir Lohn; mkdir Chef; mkdir Alt; " + "; ".join(
+        f"put /etc/hosts {name}" for name in ("Lohn/a", "Chef/a", "Alt/a", "brief", "keep")))
+    old.restrict("Umzug", "HR", "OLD\\Personal:ALLOWED/OI|CI/CHANGE")
+    site.copy(old, "Umzug", "Moves")
+    site.files.program("files-upkeep")
+    version = max(os.listdir(site.files.path("/srv/disk2/versions/shares/moves")))
+    old.smbclient("Umzug", "rename Lohn HR/Lohn")
+    site.smbclient(old, "Moves", "anna", "rename Chef HR/Chef; rename brief HR/brief")
+    report = site.copy(old, "Umzug", "Moves")
+    assert (report["copied"], report["moved"], report["removed"]) == (0, 1, 0)
+    assert found(report, "kept").keys() == {"Chef", "brief"}
+    site.files.program("files-upkeep")
+    for path in ("HR/Lohn/a", "HR/Chef/a", "HR/brief"):
+        assert site.readers(old, "Moves", path) == ["anna"]
+    for path in ("Lohn/a", "Chef/a", "brief", "keep"):
+        assert ("localhost" in site.smbclient(old, "Moves", "ben", f"get {version}/{path} -")) == (path == "keep")
+    assert not site.files.condition()["warning"]
+    assert site.copy(old, "Umzug", "Moves", "--restore-deleted")["copied"] == 2
+
+
+def test_a_drive_that_is_in_use_keeps_its_permissions(site, old):
+    new_share(old, "Neu", "put /etc/hosts theirs")
+    new_share(old, "Andere", "put /etc/hosts other")
+    old.run("smbcacls", f"//{old.address}/Neu", "", "-U", old.admin, "--set",
+            "ACL:OLD\\staff:ALLOWED/0/READ,ACL:OLD\\Domain Admins:ALLOWED/OI|CI/FULL", PASSWD=PASSWORD)
+    site.smbclient(old, "Used", "ben", "put /etc/hosts ours")
+    assert "keeps the permissions" in found(site.copy(old, "Neu", "Used"), "kept")["."]
+    site.files.program("files-upkeep")
+    assert site.readers(old, "Used", "ours") == site.readers(old, "Used", "theirs") == list(STAFF)
+    assert "another source" in site.copy(old, "Andere", "Used", status=2)["error"]
 
 
 def test_what_cannot_be_mapped_is_closed_until_it_can(domain, site, old):
@@ -206,16 +256,17 @@ def test_what_cannot_be_mapped_is_closed_until_it_can(domain, site, old):
     readers = functools.partial(site.readers, old, "Closed")
     for options in (["--dry-run"], []):
         closed = found(site.copy(old, "Offen", "Closed", *options), "closed")
-        assert closed.keys() == {"Extern", "Intern"} and "OLD\\Externe was denied" in closed["Intern"]
+        assert "OLD\\Externe had access" in closed["Extern"] and "OLD\\Externe was denied" in closed["Intern"]
     site.files.program("files-upkeep")
     assert readers("Extern/a") == readers("Intern/a") == []
     assert "Extern: OLD\\Externe had access" in site.node.run("drive", "status", "--all")
     site.node.run("group", "add", "externe", "dora")
-    for words in (["--set", "ACL:AD\\personal:ALLOWED/OI|CI/FULL"], ["-I", "copy"]):
-        old.run("smbcacls", f"//{site.address}/Closed", "Own", "-U", "AD\\boss", *words, PASSWD=site.passwords["boss"])
+    site.node.run("user", "add", "stb", "--groups=externe")
+    site.restrict(old, "Closed", "Own")
     old.smbclient("Offen", "put /etc/hosts Own/new")
     report = site.node.json(*site.words(old, "Offen", "closed"), input=PASSWORD)
-    assert "used again" in report["notes"][0] and report["updated"] == 4
+    assert "apply too" in report["notes"][0] and report["updated"] == 4
+    assert "stb had access, but the drive's groups" in found(report, "closed")["."]
     assert list(map(readers, ("Extern/a", "Intern/a", "Own/new"))) == [["dora"], ["anna", "ben", "clara"], ["anna"]]
     domain.dc.run("kinit", "-c", "/run/dora", "dora", input=site.passwords["dora"])
     site.node.run("group", "remove", "externe", "dora")
@@ -227,7 +278,8 @@ def test_the_modes_of_a_nas_keep_their_effect(site, nas):
     top = nas.add_share("public")
     nas.run("sh", "-ec", "cd /srv/public; mkdir -m 770 hr; mkdir -m 700 ben; mkdir hr/sub '#recycle' 'Recycle Bin'; "
             "for f in a hr/a hr/sub/a ben/a 'Recycle Bin/a' '#recycle/a'; do echo text >\"$f\"; done; chmod 775 .; "
-            "chown -R anna:staff .; chgrp personal hr; chown -R ben ben; chmod 664 a hr/a; echo b >A")
+            "chown -R anna:staff .; chgrp personal hr; chown -R ben ben; chmod 664 a hr/a; echo b >A; "
+            "mkdir -m 775 team team/2023; install -m 664 a team/2023/a; chown -R ben:staff team; touch '12:30.pdf'")
     (top / "big").write_text("text")
     nas.run("python3", "-c", "import os; os.setxattr('/srv/public/big', 'user.DosStream.x:$DATA', bytes(3700))")
     report = site.copy(nas, "public", "Nas")
@@ -238,6 +290,17 @@ def test_the_modes_of_a_nas_keep_their_effect(site, nas):
     assert {"a", "A", "Recycle Bin (old server)"} <= set(os.listdir(site.files.path("/srv/shares/nas")))
     site.smbclient(nas, "Nas", "anna", "put /etc/hosts hr/sub/new")
     assert site.readers(nas, "Nas", "hr/sub/new") == ["anna"]
+    assert any("substitute" in message for message in found(report, "lost").values())
+    site.restrict(nas, "Nas", "team")
+    site.files.program("files-upkeep")
+    assert site.readers(nas, "Nas", "team/2023/a") == ["anna"]
+    nas.run("chmod", "700", "/srv/public/team")
+    nas.path("/etc/samba/smb.conf").write_text(nas.path("/etc/samba/smb.conf").read_text() + "hide unreadable = yes\n")
+    hidden = site.node.json("drive", "import", "--user=anna", f"//{nas.address}/public", "Nas", input=PASSWORD,
+                            status=3)
+    assert found(hidden, "failed").keys() == {"ben", "team"} and not hidden["removed"]
+    assert "may hide folders" in hidden["notes"][-1]
+    site.node.run("drive", "cancel")
     assert not site.files.condition()["warning"]
 
 
@@ -263,12 +326,21 @@ def test_each_home_goes_to_its_user_and_a_leavers_stays_closed(site, old):
     assert site.files.path("/srv/disk2/home/anna.neu/late.txt").exists()
     site.node.run("user", "retire", "anna")
     site.node.run("user", "rename", "anna.neu", "anna")
-    site.node.node.path("/run/homes.txt").write_text(f"{MAP}dora = dora\n")
-    assert not site.node.json(*site.words(old, "Users", "Home", "--map=/run/homes.txt"), input=PASSWORD)["removed"]
+    site.node.node.path("/run/homes.txt").write_text("dora = dora\nOLD\\gone = anna\n")
+    report = site.node.json(*site.words(old, "Users", "Home", "--map=/run/homes.txt"), input=PASSWORD)
+    assert {one["old"]: one["new"] for one in report["homes"]} == {
+        "Anna": "Home/anna", "c.mueller": "Home/clara", "dora": "Home/dora"}
+    assert "several folders for anna" in found(report, "closed")["gone"] and not report["removed"]
     assert site.access(old, "Home", "dora", paths[2:3])[paths[2]]
-    assert os.listdir(site.files.path("/srv/disk2/home/.imported/users")) == ["gone"]
+    assert site.files.path("/srv/disk2/home/.imported/users/dora/Briefe/gone.txt").exists()
     site.copy(old, "Users/gone", "home/Ben/Nachlass")
     assert "localhost" in site.smbclient(old, "Home", "ben", "get ben/Nachlass/Briefe/gone.txt -")
+    site.node.run("user", "add", "emil")
+    old.smbclient("Users", "mkdir emil")
+    site.node.node.path("/run/homes.txt").write_text("emil = emil\n")
+    site.node.json(*site.words(old, "Users", "Home", "--map=/run/homes.txt"), input=PASSWORD)
+    site.node.run("user", "retire", "emil")
+    assert "retired as emil." in found(site.copy(old, "Users", "Home"), "closed")["emil"]
 
 
 def test_a_dry_run_names_the_quota_and_a_full_one_stops_the_import(site, old):

@@ -16,7 +16,7 @@ enum { MAP_MAX = 1 << 20 };
 struct options {
     const char *guest, *user, *map;
     struct rf_argv exclude;
-    bool dry_run, full, ignore_share_permissions, all;
+    bool dry_run, full, restore_deleted, ignore_share_permissions, all;
 };
 
 #define COMMON_OPTIONS                                                                                                 \
@@ -37,9 +37,10 @@ static json_t *request_of(const struct rf_call *call, rf_error **err)
         return NULL;
     for (size_t i = 0; i < options->exclude.count; i++)
         json_array_append_new(exclude, rf_json_lossy(options->exclude.words[i]));
-    return json_pack("{s:s,s:O,s:O,s:o,s:O,s:b,s:b,s:b}", "action", "start", "source", source, "target", target, "user",
-                     rf_json_lossy(options->user), "exclude", exclude, "dry_run", options->dry_run, "full",
-                     options->full, "ignore_share_permissions", options->ignore_share_permissions);
+    return json_pack("{s:s,s:O,s:O,s:o,s:O,s:b,s:b,s:b,s:b}", "action", "start", "source", source, "target", target,
+                     "user", rf_json_lossy(options->user), "exclude", exclude, "dry_run", options->dry_run, "full",
+                     options->full, "restore_deleted", options->restore_deleted, "ignore_share_permissions",
+                     options->ignore_share_permissions);
 }
 
 static int check_import(struct rf_call *call)
@@ -176,6 +177,7 @@ const struct rf_subcommand rf_cmd_drive_import = {
                RF_OPTION_LIST(struct options, exclude, "exclude", "PATTERN",
                               "skip a name such as '*.bak', or a path such as /Old; may be repeated"),
                RF_FLAG(full, "full", "also compare the permissions and streams of unchanged files"),
+               RF_FLAG(restore_deleted, "restore-deleted", "copy again what was deleted or moved on the new drive"),
                RF_FLAG(ignore_share_permissions, "ignore-share-permissions",
                        "copy although the drive admits users whom the old share refuses"),
                COMMON_OPTIONS),

@@ -11,7 +11,7 @@
 enum { LOG_SECONDS = 30 };
 
 static const char *const titles[][2] = {{"failed", "Not copied"},
-                                        {"closed", "Closed, because an account or right has no equivalent"},
+                                        {"closed", "Closed to some users"},
                                         {"lost", "Copied with a difference"},
                                         {"kept", "Kept as it is here"},
                                         {"removed", "Removed"},
@@ -46,13 +46,13 @@ void rf_drive_print_progress(const json_t *status)
     }
 }
 
-static void print_accounts(const json_t *accounts)
+static void print_mapping(const json_t *accounts, const char *old_title, const char *new_title)
 {
     for (size_t i = 0; i < json_array_size(accounts); i++) {
         const json_t *account = json_array_get(accounts, i);
         const char *old = rf_json_field(account, "old");
         if (i == 0)
-            printf("\n%-46s %s\n", "OLD ACCOUNT", "NEW ACCOUNT");
+            printf("\n%-46s %s\n", old_title, new_title);
         rf_user_print(stdout, "%-*s %s", rf_user_width(old, 46), old, rf_json_string(account, "new") ?: "(none)");
     }
 }
@@ -105,9 +105,9 @@ static void print_totals(const json_t *status)
     const bool dry = rf_json_true(status, "dry_run");
     rf_autofree char *size = size_of(status, "bytes"), *copied = size_of(status, "copied_bytes");
     printf("\nOld server: %lld files in %lld folders, %s\n", number(status, "files"), number(status, "folders"), size);
-    printf("%s: %lld files, %s. New permissions: %lld. Removed: %lld. Failed: %lld.\n", dry ? "To copy" : "Copied",
-           number(status, "copied"), copied, number(status, "updated"), number(status, "removed"),
-           number(status, "failed"));
+    printf("%s: %lld files, %s. New permissions: %lld. Moved: %lld. Removed: %lld. Failed: %lld.\n",
+           dry ? "To copy" : "Copied", number(status, "copied"), copied, number(status, "updated"),
+           number(status, "moved"), number(status, "removed"), number(status, "failed"));
     if (dry)
         print_space(status);
     if (number(status, "unopened"))
@@ -127,7 +127,8 @@ void rf_drive_print_report(const json_t *status)
                   rf_json_field(status, "state"));
     if (rf_json_is(status, "state", "running"))
         puts(progress);
-    print_accounts(json_object_get(status, "accounts"));
+    print_mapping(json_object_get(status, "accounts"), "OLD ACCOUNT", "NEW ACCOUNT");
+    print_mapping(json_object_get(status, "homes"), "OLD FOLDER", "HOME");
     print_groups(status);
     if (json_object_get(status, "folders"))
         print_totals(status);

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator
 
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.guests.container import GuestContainer
+from richtfest_lab.guests.domain import Guest
 
 PASSWORD = "Ältere-Passw0rt 7"
 NAS = """[global]
@@ -107,12 +108,14 @@ class OldServer(GuestContainer):
         return str(done.stdout)
 
     @contextlib.contextmanager
-    def opened(self, share: str, path: str) -> Iterator[None]:
-        """For writing, as by a program on a PC."""
-        client = self.spawn("smbclient", f"//{self.address}/{share}", "-U", self.admin, PASSWD=PASSWORD)
+    def opened(self, share: str, path: str, server: Guest | None = None, user: str = "",
+               password: str = PASSWORD) -> Iterator[None]:
+        """For writing, as by a program on a PC. By default on this server."""
+        address = server.description["address"] if server else self.address
+        client = self.spawn("smbclient", f"//{address}/{share}", "-U", user or self.admin, PASSWD=password)
         client.stdin.write(f"open {path}\n")
         client.stdin.flush()
-        wait_for(lambda: path in self.run("smbstatus", "--locks").stdout, "the open file", 30)
+        wait_for(lambda: path in (server or self).run("smbstatus", "--locks").stdout, "the open file", 30)
         yield
         client.communicate("exit\n")
 

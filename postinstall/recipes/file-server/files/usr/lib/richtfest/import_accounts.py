@@ -4,7 +4,7 @@ import codecs
 import csv
 import re
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 sys.path.insert(0, "/usr/lib/richtfest")
@@ -14,6 +14,7 @@ from acl_rules import ADMINISTRATORS, AUTHENTICATED, EVERYONE
 NOBODY = "-"  # in the map file: the account has no successor, so its denials need none either
 BUILTIN_USERS, NETWORK = "S-1-5-32-545", "S-1-5-2"
 UNIX_ROOT = ("S-1-22-1-0", "S-1-22-2-0")
+NAMES_SHOWN = 5
 SAME_RID = ("500", "501", "512", "513", "514", "515")  # built-in accounts, whose names Windows translates
 
 
@@ -47,6 +48,10 @@ class Directory:
             for group in user.token:
                 self.members.setdefault(group, set()).add(user.sid)
 
+    def list_of(self, sids: Iterable[str]) -> str:
+        names = sorted(self.names.get(sid, "administrators") for sid in sids)
+        return ", ".join(names[:NAMES_SHOWN]) + f" and {len(names) - NAMES_SHOWN} others" * (len(names) > NAMES_SHOWN)
+
     def find(self, name: str, is_user: bool | None = None) -> str:
         name = name.rpartition("\\")[2].lower()
         user = self.users[name].sid if name in self.users and is_user is not False else ""
@@ -79,6 +84,12 @@ def read_map(data: bytes, directory: Directory) -> dict[str, str]:
         if found.setdefault(old, new) != new:
             raise Refused(f"line {number} of the map file maps {words[0]} a second time")
     return found
+
+
+def merged(earlier: dict[str, str], table: dict[str, str]) -> dict[str, str]:
+    """A map for one share must not undo that for another."""
+    names = {key.rpartition("\\")[2] for key in table}
+    return {key: new for key, new in earlier.items() if key.rpartition("\\")[2] not in names} | table
 
 
 class Accounts:
@@ -130,9 +141,9 @@ class Accounts:
         rid = sid.rpartition("-")[2]
         return f"{self.directory.sid}-{rid}" if sid.startswith("S-1-5-21-") and rid in SAME_RID else ""
 
-    def unused_entries(self) -> list[str]:
+    def unused(self, keys: Iterable[str]) -> list[str]:
         met = {key for sid in self.used & self.known.keys() for key in self.keys(sid, self.known[sid].name)}
-        return sorted(self.table.keys() - met - self.used)
+        return sorted(set(keys) - met - self.used)
 
     def label(self, sid: str) -> str:
         return self.known[sid].name or sid

@@ -16,6 +16,7 @@ READ_DATA, WRITE_DATA, TRAVERSE = 0x1, 0x2, 0x20
 ONLY_METADATA = 0x120088  # such an entry opens nothing
 GENERIC = {0x10000000: FULL, 0x20000000: 0x1200A0, 0x40000000: 0x120116, 0x80000000: 0x120089}
 ADMINS = (ADMINISTRATORS, SYSTEM)
+NOT_INHERITED = lost("has permissions of its own, which stay if you restrict the folder above it")
 Gate = list[Entry]  # the ACL of a folder that a user must be able to enter on the way to a file
 
 
@@ -63,54 +64,91 @@ def is_open(gate: Gate, directory: Directory) -> bool:
     return grants(gate, directory.everybody, TRAVERSE) and all(one.kind == ALLOW for one in effective(gate, TRAVERSE))
 
 
-def intersection(sid: str, admitted: list[str], directory: Directory) -> list[str]:
-    """SIDs for those who have `sid` and one of `admitted`. Groups are preferred, so that later changes count."""
+def intersection(sid: str, admitted: list[str], directory: Directory) -> tuple[list[str], set[str]]:
+    """For those who have `sid` and one of `admitted`: the SIDs to allow, and the users to deny. The smaller group
+    stays, so that later changes of its members count."""
     if sid in admitted or directory.everybody.intersection(admitted) or sid in (*ADMINS, CREATOR, OWNER_RIGHTS):
-        return [sid]
+        return [sid], set()
     if sid in directory.everybody or sid == CREATOR_GROUP:  # every user's primary group is Domain Users
-        return admitted
-    own, others = directory.members.get(sid, set()), [directory.members.get(one, set()) for one in admitted]
-    if own and own <= set().union(*others):
-        return [sid]
-    return [one for other, members in zip(admitted, others, strict=True) if members
-            for one in ([other] if members <= own else sorted(members & own))]
+        return admitted, set()
+    own = directory.members.get(sid, set())
+    others = {other: members for other in admitted if (members := directory.members.get(other, set())) & own}
+    outsiders = own.difference(*others.values())
+    if own and not outsiders:
+        return [sid], set()
+    return (list(others), set()) if all(members <= own for members in others.values()) else ([sid], outsiders)
 
 
-def behind(entries: list[Entry], gate: Gate, directory: Directory) -> list[Entry]:
+def behind(entries: list[Entry], gate: Gate, directory: Directory) -> tuple[list[Entry], set[Finding]]:
     admitted = [entry.sid for entry in effective(gate, TRAVERSE) if entry.kind == ALLOW]
-    return list(dict.fromkeys(entry._replace(sid=sid) for entry in entries for sid in
-                              (intersection(entry.sid, admitted, directory) if entry.kind == ALLOW else [entry.sid])))
+    denials, found, findings = [], [], set()
+    for entry in entries:
+        sids, denied = intersection(entry.sid, admitted, directory) if entry.kind == ALLOW else ([entry.sid], set())
+        found += [entry._replace(sid=sid) for sid in sids]
+        denials += [Entry(sid, FULL, entry.flags & ~INHERITED, DENY) for sid in sorted(denied)]
+        if (denied or sids != [entry.sid]) and entry.sid in directory.names and entry.sid not in directory.everybody:
+            result = f"denied to {directory.list_of(denied)}" if denied else (
+                f"given to {directory.list_of(sids)} instead" if sids else "dropped")
+            findings.add(closed(f"the permission of {directory.names[entry.sid]} is {result}, because the folder above "
+                                "admits only some users"))
+    return list(dict.fromkeys(denials + found)), findings
 
 
-def limited(acl: Acl, gate: Gate, is_folder: bool, directory: Directory) -> Acl:
+def limited(acl: Acl, gate: Gate, is_folder: bool, directory: Directory) -> tuple[Acl, set[Finding]]:
     """A Unix server checks each folder of a path, but the drives check only the file's own ACL."""
     leading = itertools.takewhile(lambda one: one.kind == DENY, effective(acl.entries, FULL))
     denied = {entry.sid for entry in leading if entry.mask == FULL}
     denials = [Entry(entry.sid, FULL, (FILES | FOLDERS) * is_folder, DENY) for entry in effective(gate, TRAVERSE)
                if entry.kind == DENY and entry.sid not in denied]
-    owner = directory.by_sid.get(acl.owner)
+    owner, (entries, findings) = directory.by_sid.get(acl.owner), behind(acl.entries, gate, directory)
     return acl._replace(owner=acl.owner if owner and grants(gate, owner.token, TRAVERSE) else ADMINISTRATORS,
-                        entries=denials + behind(acl.entries, gate, directory))
+                        entries=list(dict.fromkeys(denials + entries))), findings
 
 
 def for_new_files(acl: Acl, directory: Directory) -> Acl:
     """A Unix folder passes on nothing, or a default that relies on the folder's own mode."""
     own = [entry for entry in acl.entries if not entry.flags & INHERIT_ONLY]
-    if not any(entry.flags & (FILES | FOLDERS) for entry in own):
-        return acl._replace(entries=[entry._replace(flags=entry.flags | FILES | FOLDERS) for entry in own])
+    if not any(entry.flags & (FILES | FOLDERS) for entry in own if entry.kind == ALLOW):
+        passed = [entry if (entry.sid, entry.kind) == (acl.owner, ALLOW) else
+                  entry._replace(flags=entry.flags | FILES | FOLDERS) for entry in own]
+        return acl._replace(entries=[*passed, Entry(CREATOR, FULL, FILES | FOLDERS | INHERIT_ONLY)])
     return acl._replace(entries=list(dict.fromkeys(
         one for entry in acl.entries
-        for one in (behind([entry], own, directory) if entry.flags & INHERIT_ONLY else [entry]))))
+        for one in (behind([entry], own, directory)[0] if entry.flags & INHERIT_ONLY else [entry]))))
 
 
 def explicit(entries: list[Entry]) -> list[Entry]:
     return [entry._replace(flags=entry.flags & ~INHERITED) for entry in entries]
 
 
-def stable(acl: Acl, parent: list[Entry] | None, is_folder: bool) -> Acl:
-    """An ACL that does not follow from its folder's stops inheriting. Otherwise the hourly run would change it."""
-    if parent is not None:
-        better, exposed = acl_rules.repaired(acl, parent, is_folder)
-        if not exposed and explicit(better.entries) == explicit(acl.entries):
-            return better
-    return acl._replace(entries=explicit(acl.entries), protected=True, auto_inherited=True)
+def readers(entries: list[Entry], directory: Directory) -> set[str]:
+    return set().union(*(directory.members.get(one.sid, ()) for one in effective(entries, READ_DATA)
+                         if one.kind == ALLOW))
+
+
+def inheriting(acl: Acl, expected: list[Entry], directory: Directory) -> Acl | None:
+    """With the entries that the folder covers marked as inherited, so that restricting the folder removes them. None
+    if the ACL is more private than the folder's, or if that would change the effect of a denial."""
+    entries = explicit(acl.entries)
+    denials = list(itertools.takewhile(lambda entry: entry.kind == DENY, entries))
+    own = [entry for entry in entries[len(denials):] if entry.kind == DENY or
+           entry.mask & acl_rules.MODIFY & ~acl_rules.granted(expected, entry)]
+    if (denials != explicit([entry for entry in expected if entry.kind == DENY]) or (denials and own) or
+            any(entry.kind == DENY for entry in own) or readers(expected, directory) - readers(entries, directory)):
+        return None
+    marked = [entry._replace(flags=entry.flags | INHERITED) for entry in entries if entry not in own]
+    return acl._replace(entries=own + marked, protected=False, auto_inherited=True)
+
+
+def stable(acl: Acl, parent: list[Entry] | None, is_folder: bool, directory: Directory) -> tuple[Acl, set[Finding]]:
+    """The same rights in a form that the hourly run does not change. If none inherits, the ACL is protected."""
+    frozen = acl._replace(entries=explicit(acl.entries), protected=True, auto_inherited=True)
+    if parent is None or acl.protected:
+        return frozen, set()
+    if acl.auto_inherited and acl_rules.repaired(acl, parent, is_folder) == (acl, False):
+        return acl, set()
+    result = inheriting(acl, acl_rules.inherited(parent, acl, is_folder), directory)
+    if not result or acl_rules.repaired(result, parent, is_folder) != (result, False):
+        result = frozen
+    has_own = any(entry.sid != acl.owner for entry in acl_rules.for_users(acl_rules.split(result)[0]))
+    return result, {NOT_INHERITED} if has_own else set()

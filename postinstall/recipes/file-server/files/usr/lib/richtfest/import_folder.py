@@ -8,22 +8,24 @@ import errno
 import fnmatch
 import itertools
 import os
-import shutil
+import re
 import stat
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 sys.path.insert(0, "/usr/lib/richtfest")
-import homes
+import import_history
 import import_metadata as metadata
 import import_source
 import import_target
 import share_acl
 import shares
-from import_metadata import KEPT_ATTRIBUTES, UNKNOWN, Stamp
-from import_report import Finding, Stop, failed, lost
+from acl_rules import Acl, for_users
+from import_history import History, Removal, Removed
+from import_metadata import KEPT_ATTRIBUTES, UNKNOWN, Ours, Stamp
+from import_report import Finding, Stop, closed, failed, lost
 from import_source import File, Listed, Source
 from import_target import Permissions, Target
 from import_translation import OldAcls, Surroundings, Translated, Translator
@@ -33,8 +35,9 @@ BLOCK = 4096
 RECENT_SECONDS = 3  # a listing cannot tell two changes within this time apart
 BESIDE = Finding("kept", "the name is taken here, so the old server's version has '(old server)' in its name")
 NEWER = Finding("kept", "changed here, and not overwritten")
-OWN_ACL = Finding("kept", "its permissions were set here, and not overwritten")
-REMOVED = Finding("removed", "deleted on the old server, so moved to the recycle bin")
+OWN_ACL = Finding("kept", "keeps the permissions that it has here")
+DELETED = Finding("kept", "deleted or moved here, and not copied again; --restore-deleted does that")
+MANGLED = re.compile(r"[^a-z.]{6}~[0-9A-Z](\.[^a-z.]{1,3})?")  # Samba's substitute for a name that Windows forbids
 
 
 @dataclasses.dataclass
@@ -45,9 +48,11 @@ class Context:
     old_acls: OldAcls
     dry_run: bool
     full: bool  # open unchanged files too
+    restores: bool  # copy what was deleted here
     excluded: list[str]  # patterns in lower case
     open_names: set[str]
     progress: Any  # a shared array: files seen, bytes copied
+    history: History = dataclasses.field(default_factory=History)
 
     def origin(self, old: str, name: str = "") -> bytes:
         """For the stamp of the old folder's copy, or of the file `name` in that."""
@@ -60,8 +65,8 @@ class Task(NamedTuple):
     path: str
     target: Target
     around: Surroundings
-    # For a share of homes: the task for a subfolder if it is a user's.
-    redirect: Callable[[Context, "Task"], "Task | None"] | None = None
+    is_new: bool = False
+    homes: dict[str, Target | str] | None = None  # for a share of homes: each folder's home, or why it has none
 
 
 @dataclasses.dataclass
@@ -70,17 +75,10 @@ class Outcome:
     findings: list[tuple[Finding, str]] = dataclasses.field(default_factory=list)
     counts: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
     sids: set[str] = dataclasses.field(default_factory=set)  # of this domain, in the ACLs
-
-
-class Ours(NamedTuple):
-    """What has a name here."""
-
-    status: os.stat_result
-    stamp: Stamp | None
-
-    def is_imported(self) -> bool:
-        """By the time alone: a power cut can leave a copy too short."""
-        return bool(self.stamp and stat.S_ISREG(self.status.st_mode) and self.status.st_mtime_ns == self.stamp.mtime_ns)
+    allowed: set[str] = dataclasses.field(default_factory=set)  # those of them that may read something
+    delivered: list[int] = dataclasses.field(default_factory=list)  # keys for the next run's History
+    removed: list[Removed] = dataclasses.field(default_factory=list)
+    reused: list[int] = dataclasses.field(default_factory=list)  # identities of removed files
 
 
 def joined(folder: str, name: str, separator: str = "\\") -> str:
@@ -116,12 +114,13 @@ class Folder:
         try:
             yield
         except import_source.Error as why:
-            if import_source.status_of(why) in import_source.LOST:
-                raise Stop(f"the connection to the old server was lost: {why.args[1]}") from None
+            if (status := import_source.status_of(why)) in import_source.LOST:
+                raise Stop(f"the connection to the old server was lost (NT_STATUS_{status})") from None
             self.note(failed(import_source.reason(why)), name)
         except OSError as why:
             if why.errno == errno.EDQUOT and self.task.target.has_acls:
-                raise Stop(f"the quota of {self.task.target.title} is full; raise its quota_gb") from None
+                raise Stop(f"the quota of {self.task.target.title} is full; raise its quota_gb, or empty its recycle "
+                           "bin") from None
             self.note(failed("the home's quota is full; raise home_quota_gb" if why.errno == errno.EDQUOT else
                              f"cannot be stored: {why.strerror}"), name)
 
@@ -132,18 +131,18 @@ class Folder:
             with self.context.source.open(self.task.old, True) as old:
                 entries = sorted(self.context.source.listing(self.task.old))
                 self.listed = {entry.name for entry in entries}
-                stamp = self.enter(old)
+                self.enter(old)
             self.other_case = {name.lower(): name for name in self.names - self.listed - self.claimed}
             for entry in entries:
                 with self.attempt(entry.name):
                     self.update(entry)
             for name in sorted(self.names - self.claimed):
                 with self.attempt(name):
-                    self.remove(self.task.path, self.task.old, name, name)
-            self.leave(old, stamp, entries)
+                    self.remove_unlisted(name)
+            self.leave(old)
         return self.outcome
 
-    def enter(self, old: File) -> Stamp:
+    def enter(self, old: File) -> None:
         """Sets the folder's own permissions and attributes."""
         task, context = self.task, self.context
         self.descriptor = context.old_acls.add(old.descriptor())
@@ -155,12 +154,12 @@ class Folder:
             have.digest != before.permissions if before else not task.target.has_default_permissions(task.path))
         chosen = share_acl.read(task.path) if is_chosen and task.target.has_acls else None
         self.report(wanted, task.around)
+        self.note_sids(wanted.acl)
         if chosen and (not before or before.permissions != wanted.permissions.digest):
             self.note(OWN_ACL)
-        self.inside, self.newest = context.translator.inside(task.around, wanted, chosen), before and before.listed
-        stamp = Stamp(self.origin(task.old), before.listed if before else UNKNOWN, 0, 0, old.attributes,
-                      self.descriptor, b"\0" * 8, before.permissions if before and is_chosen else
-                      wanted.permissions.digest)
+        self.inside = context.translator.inside(task.around, wanted, chosen)
+        stamp = Stamp(self.origin(task.old), 0, 0, 0, old.attributes, self.descriptor, b"\0" * 8,
+                      before.permissions if before and is_chosen else wanted.permissions.digest)
         if stamp != before or context.full or not (is_chosen or have == wanted.permissions):
             self.outcome.counts["updated"] += bool(before and before.permissions != stamp.permissions)
             if self.writes and not is_chosen:
@@ -171,31 +170,31 @@ class Folder:
             stamp = stamp if is_complete else stamp._replace(attributes=0)
             if self.writes:
                 metadata.write_stamp(task.path, stamp)
-        return stamp
 
-    def leave(self, old: File, stamp: Stamp, entries: list[Listed]) -> None:
+    def leave(self, old: File) -> None:
         self.outcome.counts["folders"] += 1
-        if not self.writes:
-            return
-        newest = max([stamp.listed, *(min(entry.mtime, int(time.time())) for entry in entries if not entry.is_folder)])
-        if newest != stamp.listed and all(finding.kind != "failed" for finding, _ in self.outcome.findings):
-            metadata.write_stamp(self.task.path, stamp._replace(listed=newest))
-        if os.stat(self.task.path).st_mtime_ns != (mtime := metadata.nanoseconds(old.modified)):
+        if self.writes and os.stat(self.task.path).st_mtime_ns != (mtime := metadata.nanoseconds(old.modified)):
             os.utime(self.task.path, ns=(metadata.nanoseconds(old.accessed), mtime))
 
     def report(self, wanted: Translated, around: Surroundings, name: str = "") -> None:
         for finding in wanted.findings - around.findings:
             self.note(finding, name)
-        if not name:
-            self.outcome.sids.update([wanted.acl.owner], (entry.sid for entry in wanted.acl.entries))
+
+    def note_sids(self, acl: Acl) -> None:
+        self.outcome.sids.update([acl.owner], (entry.sid for entry in acl.entries))
+        self.outcome.allowed.update(entry.sid for entry in for_users(acl.entries))
 
     def translate(self, descriptor: bytes) -> Translated | None:
         """For a file. None if its old ACL is not stored."""
         if descriptor not in self.translated and (old := self.context.old_acls.get(descriptor)):
-            self.translated[descriptor] = found = self.context.translator.translate(old, False, self.inside,
-                                                                                    self.task.target)
-            self.outcome.sids.update([found.acl.owner], (entry.sid for entry in found.acl.entries))
+            self.translated[descriptor] = self.context.translator.translate(old, False, self.inside, self.task.target)
+            self.note_sids(self.translated[descriptor].acl)
         return self.translated.get(descriptor)
+
+    def key(self, entry: Listed) -> int:
+        """Stands for this state of the entry in a History."""
+        return import_history.key(self.task.target.uid, self.task.old.lower(), entry.name.lower(),
+                                  0 if entry.is_folder else entry.mtime, entry.size)
 
     def is_excluded(self, name: str) -> bool:
         name, path = name.lower(), joined(self.task.shown, name, "/").lower()
@@ -212,7 +211,10 @@ class Folder:
             return self.note(failed(f"the path has more than {metadata.PATH_MAX} bytes"), entry.name)
         if name != entry.name:
             self.note(lost(f"the name has more than {metadata.NAME_MAX} bytes, and is shortened"), entry.name)
-        return self.update_folder(entry, name) if entry.is_folder else self.update_file(entry, name)
+        if self.context.translator.is_unix and MANGLED.fullmatch(name):
+            self.note(lost("Windows forbids its real name, so it has a substitute; rename it on the old server"), name)
+        (self.update_folder if entry.is_folder else self.update_file)(entry, name)
+        return self.outcome.delivered.append(self.key(entry))
 
     def claim(self, name: str) -> tuple[str, Ours | None]:
         """Clients ignore case, so another spelling here is the same file."""
@@ -227,42 +229,69 @@ class Folder:
         return (one for one in alternatives(name) if one not in self.claimed and not (
             one.lower() == shares.BIN.lower() and self.task.path == self.task.target.root))
 
+    def was_deleted_here(self, entry: Listed) -> bool:
+        """For an entry that is missing. Moving it into a restricted folder must not bring back an open copy."""
+        return not self.context.restores and self.key(entry) in self.context.history
+
+    def has_nothing_new(self, task: Task) -> bool:
+        """Keeps the history of a folder that was deleted here, without creating it."""
+        context, todo, delivered = dataclasses.replace(self.context, dry_run=True, progress=[0, 0]), [task], []
+        while todo:
+            outcome = Folder(context, todo.pop()).run()
+            if outcome.counts["copied"] or any(finding.kind == "failed" for finding, _ in outcome.findings):
+                return False
+            todo += outcome.tasks
+            delivered += outcome.delivered
+        self.outcome.delivered += delivered
+        return True
+
+    def enter_home(self, child: Task, home: Target) -> None:
+        if os.path.isdir(child.path):
+            self.note(Finding("kept", f"an earlier run's closed copy is still in {self.task.path}"), child.shown)
+        self.claimed.add(os.path.basename(child.path))
+        self.outcome.tasks.append(child._replace(path=home.root, target=home, around=Surroundings()))
+
     def update_folder(self, entry: Listed, wanted: str) -> None:
         task = self.task
         child = Task(joined(task.old, entry.name), joined(task.shown, entry.name, "/"), f"{task.path}/{wanted}",
                      task.target, self.inside)
-        if task.redirect and (other := task.redirect(self.context, child)):
-            self.claimed.add(wanted)
-            if self.writes and os.path.isdir(child.path):  # the closed copy of a run that found no user for it
-                shutil.rmtree(child.path)
-            return self.outcome.tasks.append(other)
-        if task.redirect:
-            self.note(Finding("closed", f"no user's home, so copied to {task.path} in the guest"), entry.name)
+        if task.homes is not None:
+            if isinstance(home := task.homes.get(entry.name, "no user's home"), Target):
+                return self.enter_home(child, home)
+            self.note(closed(f"{home}, so copied to {task.path} in the guest"), entry.name)
         for candidate in self.free_alternatives(wanted):
             name, ours = self.claim(candidate)
-            if ours and stat.S_ISDIR(ours.status.st_mode):
+            is_new = not (ours and stat.S_ISDIR(ours.status.st_mode))
+            if not is_new or not ours or self.remove(name):
                 break
-            if not ours or self.remove(task.path, task.old, name, entry.name):
-                if self.writes:
-                    os.mkdir(f"{task.path}/{name}", 0o700)
-                break
+        child = child._replace(path=f"{task.path}/{name}", is_new=is_new)
+        if is_new and self.was_deleted_here(entry) and self.has_nothing_new(child):
+            return self.note(DELETED, entry.name)
+        if is_new and self.writes:
+            os.mkdir(child.path, 0o700)
         if candidate != wanted:
             self.note(BESIDE, entry.name)
-        return self.outcome.tasks.append(child._replace(path=f"{task.path}/{name}"))
+        return self.outcome.tasks.append(child)
 
     def update_file(self, entry: Listed, wanted: str) -> None:
         self.outcome.counts.update(files=1, bytes=entry.size)
         self.context.progress[0] += 1
+        if self.task.homes is not None:
+            self.note(closed(f"in no user's home, so copied to {self.task.path} in the guest"), entry.name)
         for candidate, following in itertools.pairwise(self.free_alternatives(wanted)):
             name, ours = self.claim(candidate)
             if ours and stat.S_ISDIR(ours.status.st_mode):
-                if not self.remove(self.task.path, self.task.old, name, entry.name):
+                if not self.remove(name):
                     continue
                 ours = None
-            if not ours or ours.is_imported() or self.is_same(entry, ours):
+            if ours and ours.is_imported() and ours.status.st_mtime > entry.mtime + 1 and self.remove(name):
+                return self.transfer(entry, name, None)  # the old server has gone back to an older version
+            if not ours or self.is_replaceable(entry, ours):
                 break
             if following not in self.names and not self.has_changed(entry, ours):
-                return self.note(NEWER, entry.name)
+                return self.keep_edited(entry, name, ours)
+        if not ours and self.was_deleted_here(entry):
+            return self.note(DELETED, entry.name)
         if candidate != wanted:
             self.note(BESIDE, entry.name)
         if ours and name != candidate and self.writes:
@@ -272,15 +301,30 @@ class Folder:
             self.transfer(entry, name, ours)
         return None
 
-    def is_same(self, entry: Listed, ours: Ours) -> bool:
-        """Another tool has copied it, but not its permissions."""
-        return not ours.stamp and ours.status.st_size == entry.size and abs(ours.status.st_mtime - entry.mtime) < 1
+    def is_replaceable(self, entry: Listed, ours: Ours) -> bool:
+        if ours.stamp:
+            return ours.is_imported() or (ours.is_short() and self.key(entry) not in self.context.history)
+        # Another tool has copied it, but not its permissions.
+        return ours.status.st_size == entry.size and abs(ours.status.st_mtime - entry.mtime) < 1
+
+    def keep_edited(self, entry: Listed, name: str, ours: Ours) -> None:
+        """Its permissions still follow the old server's."""
+        self.note(NEWER, entry.name)
+        if not ours.stamp:
+            return
+        with self.context.source.open(joined(self.task.old, entry.name), False) as old:
+            wanted = self.translate(self.context.old_acls.add(old.descriptor()))
+        assert wanted
+        permissions, applied = self.permissions_for(entry, path := f"{self.task.path}/{name}", ours.stamp, wanted)
+        self.outcome.counts["updated"] += applied != ours.stamp.permissions
+        if self.writes and applied != ours.stamp.permissions:
+            permissions.apply(path)
+            metadata.write_stamp(path, ours.stamp._replace(permissions=applied))
 
     def has_changed(self, entry: Listed, ours: Ours) -> bool:
         """On the old server, since the last run. Office programs save by replacing a file, which drops its stamp."""
-        if ours.stamp:
-            return entry.size != ours.stamp.size or abs(ours.stamp.mtime_ns / 1e9 - entry.mtime) >= 1
-        return entry.mtime > (self.newest or UNKNOWN)
+        return self.key(entry) not in self.context.history and not (
+            ours.stamp and entry.size == ours.stamp.size and abs(ours.stamp.mtime_ns / 1e9 - entry.mtime) < 1)
 
     def permissions_for(self, entry: Listed, path: str, stamp: Stamp | None,
                         wanted: Translated) -> tuple[Permissions, bytes]:
@@ -320,6 +364,8 @@ class Folder:
                 self.finish(path, old, name, permissions, stamp)
                 self.outcome.counts["updated"] += before.permissions != applied
                 return
+            if not ours and self.reuse(old, name, permissions, stamp):
+                return
             if self.writes:
                 with self.writer.new_file(name, ours.status if ours else None, old.size, old.chunks()) as file:
                     self.finish(file, old, name, permissions, stamp)
@@ -327,6 +373,17 @@ class Folder:
                 self.finish(path, old, name, permissions, stamp)
             self.outcome.counts.update(copied=1, copied_bytes=old.size,
                                        growth=blocks(old.size) - (blocks(ours.status.st_size) if ours else 0))
+
+    def reuse(self, old: File, name: str, permissions: Permissions, stamp: Stamp) -> bool:
+        """A file that was moved on the old server is in our bin by now, and needs no second download."""
+        identity = import_history.identity(self.task.target, name, stamp.size, stamp.mtime_ns)
+        if not (binned := self.context.history.spare.get(identity)) or not os.path.exists(binned):
+            return False
+        if self.writes:
+            with self.writer.moved_file(name, binned) as path:
+                self.finish(path, old, name, permissions, stamp)
+        self.outcome.reused.append(identity)
+        return True
 
     def finish(self, file: int | str, old: File, name: str, permissions: Permissions, stamp: Stamp) -> None:
         if self.writes:
@@ -345,24 +402,19 @@ class Folder:
             self.note(lost(message), name)
         return not losses
 
-    def remove(self, folder: str, old: str, name: str, shown: str) -> bool:
-        """Moves what an import has written to the bin, in case the old server has lost it. Returns whether the name is
-        free."""
-        if not os.path.lexists(path := f"{folder}/{name}"):
-            return True
-        if stat.S_ISDIR((status := os.lstat(path)).st_mode):
-            if not metadata.read_stamp(path, self.origin(joined(old, name))):
-                return False
-            gone = [self.remove(path, joined(old, name), child, f"{shown}/{child}")
-                    for child in sorted(os.listdir(path), key=lambda child: child.startswith("._"))]
-            if all(gone) and self.writes:
-                os.rmdir(path)
-            return all(gone)
-        if not Ours(status, metadata.read_stamp(path, self.origin(old, name))).is_imported():
-            return False
-        if self.writes:
-            for one in filter(os.path.lexists, (path, f"{folder}/._{name}")):  # with its resource fork
-                os.rename(one, homes.unused(f"{self.task.target.bin_for(folder)}/{os.path.basename(one)}"))
-        self.note(REMOVED, shown)
-        self.outcome.counts["removed"] += 1
-        return True
+    def remove_unlisted(self, name: str) -> None:
+        """A server may hide what the user cannot read. Opening that raises the error."""
+        path, old = f"{self.task.path}/{name}", joined(self.task.old, name)
+        if os.path.lexists(path) and metadata.STAMP in os.listxattr(path, follow_symlinks=False):
+            self.context.source.check_absent(old)
+            self.remove(name)
+
+    def remove(self, name: str) -> bool:
+        """Returns whether the name is free."""
+        removal = Removal(self.task.target, f"{self.task.path}/{name}", joined(self.task.shown, name, "/"))
+        try:
+            return removal.remove(removal.path, self.origin, self.task.old, self.writes)
+        finally:
+            self.outcome.removed += removal.files
+            if self.writes and self.task.target.has_acls:
+                import_history.note_gone(self.task.target.root, removal.gone)

@@ -2,6 +2,7 @@
 """The names and times of imported files, and the stamp by which a later run recognizes them."""
 import hashlib
 import os
+import stat
 import struct
 import sys
 from typing import NamedTuple
@@ -25,7 +26,7 @@ class Stamp(NamedTuple):
     """What the import has left in a file or folder. A rename here invalidates it."""
 
     origin: bytes  # digest of the server, the old path and the name here
-    listed: int  # the time in the old listing, or UNKNOWN to open the file again; for a folder, its newest file's
+    listed: int  # the time in the old listing, or UNKNOWN to open the file again
     size: int
     mtime_ns: int
     attributes: int
@@ -44,6 +45,23 @@ def read_stamp(path: str, origin: bytes) -> Stamp | None:
 
 def write_stamp(file: int | str, stamp: Stamp) -> None:
     os.setxattr(file, STAMP, LAYOUT.pack(*stamp))
+
+
+class Ours(NamedTuple):
+    """What has a name here."""
+
+    status: os.stat_result
+    stamp: Stamp | None
+
+    def is_imported(self) -> bool:
+        """And unchanged since."""
+        return bool(self.stamp and stat.S_ISREG(self.status.st_mode) and
+                    (self.status.st_mtime_ns, self.status.st_size) == (self.stamp.mtime_ns, self.stamp.size))
+
+    def is_short(self) -> bool:
+        """As a power cut can leave a new copy."""
+        return bool(self.stamp and self.status.st_mtime_ns == self.stamp.mtime_ns and
+                    self.status.st_size < self.stamp.size)
 
 
 def with_suffix(name: str, suffix: str) -> str:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One run of an import. Several processes copy a folder each, so that the round trips of a VPN overlap."""
+import array
 import base64
 import collections
 import concurrent.futures
@@ -8,12 +9,13 @@ import multiprocessing
 import os
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import directory_users
 import guest
 import import_accounts
+import import_history
 import import_jobs
 import import_start
 import import_writer
@@ -24,8 +26,9 @@ import subvolumes
 from account_hook import Refused
 from import_accounts import NOBODY, Account, Accounts, Directory
 from import_folder import Context, Folder, Outcome, Task
+from import_history import History, Removed
 from import_metadata import read_stamp
-from import_report import Findings, failed
+from import_report import Finding, Findings, Stop, closed, failed
 from import_source import Source
 from import_target import Drive, Target
 from import_translation import OldAcls, Translator
@@ -36,7 +39,8 @@ ACCOUNTS_SHOWN = 5000
 SYSTEM_FILES = ["$recycle.bin", "/recycler", "/system volume information", "/dfsrprivate", "#recycle", "/#snapshot",
                 "/@recycle", "/@recently-snapshot", "/.recycle", "/~snapshot", "/.snapshot", "/lost+found", "@eadir",
                 ".@__thumb", "~$*", ".~lock.*"]
-COUNTS = ("files", "folders", "bytes", "copied", "copied_bytes", "updated", "unopened", "removed")
+COUNTS = ("files", "folders", "bytes", "copied", "copied_bytes", "updated", "unopened", "moved", "removed")
+REMOVED = Finding("removed", "deleted on the old server, so moved to the recycle bin")
 _context: Context  # the workers inherit it; it is too large to send with each task
 
 
@@ -63,28 +67,37 @@ class Run:
         self.counts: collections.Counter[str] = collections.Counter()
         self.growth: collections.Counter[Target] = collections.Counter()
         self.sids: set[str] = set()
+        self.allowed: set[str] = set()
+        self.delivered, self.reused = array.array("Q"), set[int]()
+        self.removed: list[Removed] = []
         self.notes: list[str] = []
         source = Source(host, share, request["user"], request.pop("password"))
         source.check("\\".join(old))
         server = source.identity()
         self.state = f"{import_jobs.STATE}/{server}"
         self.accounts = self.load_accounts(source)
+        if (open_names := source.open_names()) is None or source.hides_unreadable():
+            self.notes.append(f"The old server may hide folders that {request['user']} cannot read, and those are "
+                              "missing here. Compare the number of files with the server's own count.")
         self.context = Context(
             source, server, Translator(self.accounts, source.is_unix()), OldAcls(self.state, not self.writes),
-            not self.writes, request["full"],
+            not self.writes, request["full"], request["restore_deleted"],
             [*SYSTEM_FILES, *(pattern.replace("\\", "/").rstrip("/").lower() for pattern in request["exclude"])],
-            source.open_names(), multiprocessing.RawArray("q", 2))
+            open_names or set(), multiprocessing.RawArray("q", 2))
         self.first = import_start.first_task(self.context, old, request["target"])
-        self.check_share_acl()
+        self.history_file = f"{self.state}/history-{self.context.origin(self.first.old, self.first.path).hex()}"
+        if read_stamp(self.first.path, self.context.origin(self.first.old)):
+            self.context.history = History(self.history_file)
+        else:  # later, the old share is made read-only
+            self.check_share_acl()
         source.disconnect()
 
     def load_accounts(self, source: Source) -> Accounts:
         directory, stored = read_directory(), json.loads(guest.get(f"{self.state}/accounts.json") or "{}")
-        table = stored.get("map", {})
-        if "map" in self.request:
-            table = import_accounts.read_map(base64.b64decode(self.request["map"]), directory)
-        elif table:
-            self.notes.append("The map file of the previous run was used again.")
+        self.map = import_accounts.read_map(base64.b64decode(self.request.get("map", "")), directory)
+        table = import_accounts.merged(stored.get("map", {}), self.map)
+        if table != self.map:
+            self.notes.append("The map files of earlier runs from this server apply too.")
         earlier = {sid: Account(*values) for sid, values in stored.get("accounts", {}).items()}
         return Accounts(directory, table, earlier, source.names)
 
@@ -94,9 +107,7 @@ class Run:
                       json.dumps({"map": self.accounts.table, "accounts": self.accounts.known}), 0o600)
 
     def check_share_acl(self) -> None:
-        """Only before the first run: for the last one, the old share is made read-only."""
-        if (not isinstance(target := self.first.target, Drive) or self.request["ignore_share_permissions"] or
-                read_stamp(self.first.path, self.context.origin(self.first.old))):
+        if not isinstance(target := self.first.target, Drive) or self.request["ignore_share_permissions"]:
             return
         descriptor = self.context.source.share_descriptor()
         if problem := descriptor and import_start.share_acl_problem(descriptor, target, self.accounts):
@@ -113,6 +124,10 @@ class Run:
         if self.writes and task.target.has_acls and outcome.sids - self.sids:
             self.sids |= outcome.sids
             share_groups.note(task.target.root, outcome.sids)
+        self.allowed |= outcome.allowed
+        self.delivered.extend(outcome.delivered)
+        self.reused.update(outcome.reused)
+        self.removed += outcome.removed
         self.accounts.used |= used
         if accounts.keys() - self.accounts.known.keys():
             self.accounts.known |= accounts
@@ -121,22 +136,47 @@ class Run:
             self.findings.add(finding, path)
 
     def walk(self, report: Callable[[dict], None]) -> None:
+        """New folders come last, because they may have the files that others have lost."""
         global _context
-        _context, todo = self.context, [self.first]
+        _context = self.context
         if self.writes:
             guest.directory(self.state, 0o700)
             self.first.target.prepare()
             os.makedirs(self.first.path, 0o700, exist_ok=True)
         self.save_accounts()
-        while todo:
-            with concurrent.futures.ProcessPoolExecutor(WORKERS, multiprocessing.get_context("fork")) as pool:
-                self.feed(pool, todo, report)
-        if self.writes:
+        try:
+            postponed: list[Task] = []
+            self.process([self.first], postponed if self.context.history.keys else None, report)
+            self.context.history.spare = {one.identity: one.place for one in self.removed}
+            self.process(postponed, None, report)
+        finally:
+            self.close_versions()
+        if self.writes:  # only what is on the disk may count as delivered
             guest.run("sync", "--file-system", self.first.path)
-        if self.writes and (self.counts["updated"] or self.counts["removed"]):  # it closes their previous versions
+            import_history.store(self.history_file,
+                                 self.delivered + self.context.history.keys * bool(self.findings.total("failed")))
+
+    def close_versions(self) -> None:
+        """The import writes past Samba, so files-watch does not see its changes."""
+        if self.writes:
+            import_history.close_versions()
+        if self.writes and self.counts["updated"]:
             guest.systemctl("--no-block", "start", f"{share_upkeep.UNIT}.service")
 
-    def feed(self, pool: concurrent.futures.Executor, todo: list[Task], report: Callable[[dict], None]) -> None:
+    def process(self, todo: list[Task], postponed: list[Task] | None, report: Callable[[dict], None]) -> None:
+        while todo:
+            with concurrent.futures.ProcessPoolExecutor(WORKERS, multiprocessing.get_context("fork")) as pool:
+                try:
+                    for task in self.feed(pool, todo, report):
+                        (postponed if task.is_new and postponed is not None else todo).append(task)
+                except Stop:  # or each waiting task would run into its own timeout
+                    for worker in multiprocessing.active_children():
+                        worker.kill()
+                    raise
+
+    def feed(self, pool: concurrent.futures.Executor, todo: list[Task],
+             report: Callable[[dict], None]) -> Iterator[Task]:
+        """Yields the subfolders' tasks."""
         running: set[concurrent.futures.Future] = set()
         limit, reported = self.counts["files"] + FILES_PER_POOL, time.monotonic()
         while True:
@@ -147,10 +187,20 @@ class Run:
             done, running = concurrent.futures.wait(running, 1, concurrent.futures.FIRST_COMPLETED)
             for future in done:
                 self.take(*(result := future.result()))
-                todo += reversed(result[1].tasks)
+                yield from reversed(result[1].tasks)
             if time.monotonic() > reported + 1:
                 reported = time.monotonic()
                 report({"files": self.context.progress[0], "copied_bytes": self.context.progress[1]})
+
+    def add_last_findings(self) -> None:
+        for one in self.removed:
+            self.counts["moved" if one.identity in self.reused else "removed"] += 1
+            if one.identity not in self.reused:
+                self.findings.add(REMOVED, one.shown)
+        directory, target = self.accounts.directory, self.first.target
+        if isinstance(target, Drive) and (sids := import_start.shut_out(self.allowed, target, directory)):
+            self.findings.add(closed(f"{directory.list_of(sids)} had access, but the drive's groups do not include "
+                                     "them"), ".")
 
     def space(self) -> dict:
         """For a dry run: what each quota and the disk must hold afterwards."""
@@ -165,14 +215,17 @@ class Run:
         return {"quotas": sorted(quotas, key=lambda one: str(one["name"])), "disk_needed": needed, "disk_free": free}
 
     def summary(self) -> dict:
+        self.add_last_findings()
         accounts, space = self.accounts, {} if self.writes else self.space()
         names = accounts.directory.names | {NOBODY: NOBODY, "S-1-5-32-544": "administrators"}
         rows = [{"old": accounts.label(sid), "sid": sid, "new": names.get(one.new)}
                 for sid, one in accounts.known.items() if sid in accounts.used and accounts.is_foreign(sid)]
-        if "map" in self.request and (unused := accounts.unused_entries()):
+        if unused := accounts.unused(self.map):
             self.notes.append(f"These entries of the map file match nothing in this share: {', '.join(unused[:20])}")
         return {**{key: self.counts[key] for key in COUNTS}, **space, "failed": self.findings.total("failed"),
                 "accounts": sorted(rows, key=lambda row: (not row["new"], str(row["old"]).lower()))[-ACCOUNTS_SHOWN:],
+                "homes": [{"old": name, "new": home.title} for name, home in sorted((self.first.homes or {}).items())
+                          if isinstance(home, Target)][:ACCOUNTS_SHOWN],
                 "notes": self.notes, **self.findings.summary()}
 
 

@@ -25,7 +25,7 @@ SHARE_READ, SHARE_WRITE, SHARE_DELETE = 1, 2, 4
 BACKUP_INTENT = 0x4000
 OWNER_GROUP_DACL = 7
 STREAM_INFORMATION = 22
-UNIX_SERVER = 0x800
+UNIX_SERVER, ACCESS_BASED = 0x800, 0x800
 CHUNK = 4 << 20
 TIMEOUT_MS = 120000
 LOOKUP_MAX = 500
@@ -33,13 +33,15 @@ LOST = ("CONNECTION_DISCONNECTED", "CONNECTION_RESET", "CONNECTION_ABORTED", "IO
         "NETWORK_NAME_DELETED", "USER_SESSION_DELETED", "NETWORK_SESSION_EXPIRED", "PIPE_BROKEN", "HOST_UNREACHABLE")
 REASONS = {"SHARING_VIOLATION": "locked: a program has it open",
            "FILE_LOCK_CONFLICT": "locked: a program has it open",
-           "ACCESS_DENIED": "unreadable: the old server denies access",
+           "ACCESS_DENIED": "unreadable: the old server denies access; give the user the right to read it there",
+           "OBJECT_NAME_INVALID": "unreadable: the old server cannot open that name; rename it on the server's disk",
            "OBJECT_NAME_NOT_FOUND": "unreadable: it was just deleted, or the old server cannot open that name",
            "OBJECT_PATH_NOT_FOUND": "unreadable: it was just deleted, or the old server cannot open that name"}
 HINTS = {"LOGON_FAILURE": "the user name or password is wrong; write the user as DOMAIN\\NAME",
          "BAD_NETWORK_NAME": "the server has no such share",
          "ACCESS_DENIED": "the user may not open this share",
          "NOT_FOUND": "the guest cannot resolve the server's name; use its IP address",
+         "INVALID_PARAMETER": "the guest cannot resolve the server's name; use its IP address",
          "UNSUCCESSFUL": "the guest cannot resolve the server's name; use its IP address",
          "INVALID_NETWORK_RESPONSE": "the server may offer only SMB 1; enable SMB 2 there",
          "CONNECTION_DISCONNECTED": "the server may offer only SMB 1; enable SMB 2 there",
@@ -107,8 +109,8 @@ class File:
     def __enter__(self) -> "File":
         return self
 
-    def __exit__(self, kind: object, *_: object) -> None:
-        with contextlib.suppress(*[Error] * bool(kind)):
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
+        if not (isinstance(error, Error) and status_of(error) in LOST):
             self.connection.close(self.handle)
 
     def descriptor(self) -> bytes:
@@ -197,6 +199,15 @@ class Source:
     def open(self, path: str, is_folder: bool) -> File:
         return File(self.connection, path, is_folder)
 
+    def check_absent(self, path: str) -> None:
+        """Raises Error if it exists, but the user may not read it."""
+        try:
+            with self.open(path, True):
+                return
+        except Error as why:
+            if status_of(why) in ("ACCESS_DENIED", *LOST):
+                raise
+
     def identity(self) -> str:
         """The server's SID, which is the same under all its names and addresses."""
         pipe, handle = self.policy
@@ -213,14 +224,21 @@ class Source:
             return None
         return bytes(ndr_pack(descriptor)) if descriptor else b""
 
-    def open_names(self) -> set[str]:
-        """In lower case. Windows may list a file's old time and size until the program closes it."""
+    def hides_unreadable(self) -> bool:
+        """Access-based enumeration. Samba does not report it."""
+        with contextlib.suppress(samba.WERRORError):
+            return bool(self.service.NetShareGetInfo(None, self.share, 1005).dfs_flags & ACCESS_BASED)
+        return False
+
+    def open_names(self) -> set[str] | None:
+        """In lower case; None unless the user is an administrator. Windows may list a file's old time and size until
+        the program closes it."""
         request = srvsvc.NetFileInfoCtr()
         request.level, request.ctr = 3, srvsvc.NetFileCtr3()
         try:
             found = self.service.NetFileEnum(None, None, None, request, 0xFFFFFFFF, None)[0].ctr.array
-        except samba.WERRORError:  # only administrators may ask
-            return set()
+        except samba.WERRORError:
+            return None
         return {one.path.replace("/", "\\").rpartition("\\")[2].lower() for one in found or []}
 
     def names(self, sids: list[str]) -> dict[str, tuple[str, bool]]:

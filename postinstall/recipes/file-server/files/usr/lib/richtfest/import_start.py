@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks an import's target, and chooses its first folder."""
+import contextlib
 import os
 import sys
 
@@ -8,24 +9,24 @@ import guest
 import import_acl
 import import_source
 import import_target
+import member_accounts
 import profile_groups
 import shares
 from account_hook import Refused
-from import_accounts import Accounts, User
-from import_folder import Context, Task
+from import_accounts import Accounts, Directory, User
+from import_folder import Context, Task, joined
+from import_metadata import STAMP, read_stamp
 from import_target import Drive, Target
-from import_translation import Surroundings, parse
-
-NAMES_SHOWN = 5
+from import_translation import parse
 
 
-def user_of_home(context: Context, task: Task, name: str) -> tuple[User | None, bool]:
+def user_of_home(context: Context, old_path: str, name: str) -> tuple[User | None, bool]:
     """Also returns whether the map file names the folder. Otherwise its user must have been able to open it."""
     accounts = context.translator.accounts
     if name in accounts.table:
         accounts.used.add(name)
         return accounts.directory.by_sid.get(accounts.table[name]), True
-    with context.source.open(task.old, True) as folder:
+    with context.source.open(old_path, True) as folder:
         old = parse(folder.descriptor())
     entries = import_acl.mapped(old, accounts)[0].entries
     namesakes = [one.new for sid in (old.owner, *(entry.sid for entry in old.entries))
@@ -34,16 +35,36 @@ def user_of_home(context: Context, task: Task, name: str) -> tuple[User | None, 
     return user if user and import_acl.grants(entries, user.token, import_acl.READ_DATA) else None, False
 
 
-def into_home(context: Context, task: Task) -> Task | None:
-    """For each folder at the top of an old share of homes."""
-    try:
-        user, is_gift = user_of_home(context, task, task.shown.lower())
-    except import_source.Error:  # the folder's own task lists it
-        return None
-    if not user:
-        return None
-    home = import_target.home(guest.public()["settings"], user, is_gift)
-    return task._replace(path=home.root, target=home, around=Surroundings())
+def assign_homes(context: Context, old: str) -> dict[str, Target | str]:
+    """A home takes one folder. A map that names a leaver's successor is not meant for the leaver's private files."""
+    candidates: dict[User, dict[str, Target]] = {}
+    for entry in context.source.listing(old):
+        with contextlib.suppress(import_source.Error):  # the folder's own task lists it
+            user, is_gift = user_of_home(context, joined(old, entry.name), entry.name.lower()) if entry.is_folder else (
+                None, False)
+            if user:
+                home = import_target.home(guest.public()["settings"], user, is_gift)
+                candidates.setdefault(user, {})[entry.name] = home
+    found: dict[str, Target | str] = {}
+    retired = {person.sid for person in member_accounts.known_people().values() if person.retired}
+    for user, folders in candidates.items():
+        if user.sid in retired:
+            found |= dict.fromkeys(folders, f"its user is retired as {user.name}")
+            continue
+        own = [name for name, home in folders.items() if len(folders) == 1 or name.lower() == user.name or
+               read_stamp(home.root, context.origin(joined(old, name)))]
+        found |= {name: home if own[:1] == [name] else f"one of several folders for {user.name} (import it to "
+                  f"{home.title}/FOLDER)" for name, home in folders.items()}
+    return found
+
+
+def check_unused(path: str, origin: bytes, title: str) -> None:
+    """The permissions of one old share would limit those of another."""
+    if not os.path.isdir(path) or STAMP not in os.listxattr(path) or read_stamp(path, origin):
+        return
+    if set(os.listdir(path)) - {shares.BIN}:
+        raise Refused(f"{title} holds an import from another source; use the same share name as then, or choose a "
+                      "new folder, or empty it")
 
 
 def choose_target(settings: dict, names: list[str], accounts: Accounts) -> tuple[Target, list[str]]:
@@ -79,27 +100,40 @@ def first_task(context: Context, old: list[str], names: list[str]) -> Task:
     target, folders = choose_target(guest.public()["settings"], names, context.translator.accounts)
     if target.has_acls and not shares.is_converted(target.root):
         raise Refused(f"{target.title} has no ACLs yet; run 'systemctl start richtfest-shares' in the guest")
-    above = []
+    above, top = [], "\\".join(old)
     for depth in range(len(old)) if context.translator.is_unix else []:
         with context.source.open("\\".join(old[:depth]), True) as folder:
             above.append(parse(folder.descriptor()))
     if is_all_homes := not target.has_acls and not names[1:]:
         folders = ["-".join([context.source.share, *old]).lower()]
     path = existing_spelling(target, folders)
-    return Task("\\".join(old), "", path, target, context.translator.above(above, path, target),
-                into_home if is_all_homes else None)
+    if target.has_acls:
+        check_unused(path, context.origin(top), "/".join([target.title, *folders]))
+    return Task(top, "", path, target, context.translator.above(above, path, target),
+                homes=assign_homes(context, top) if is_all_homes else None)
 
 
 def share_acl_problem(descriptor: bytes, target: Drive, accounts: Accounts) -> str | None:
     """The old share's own ACL is not copied, because the drive's groups take its place."""
-    entries, directory = import_acl.mapped(parse(descriptor), accounts)[0].entries, accounts.directory
+    (acl, unmapped), directory = import_acl.mapped(parse(descriptor), accounts), accounts.directory
     for verb, right, groups in (("open", import_acl.READ_DATA, shares.groups(target.share)),
                                 ("write to", import_acl.WRITE_DATA, target.share.get("write", []))):
-        admitted = set(map(profile_groups.sid, groups))
-        names = sorted(user.name for user in directory.users.values() if user.token & admitted and
-                       f"{directory.sid}-512" not in user.token and not import_acl.grants(entries, user.token, right))
-        if names:
-            more = f" and {len(names) - NAMES_SHOWN} others" * (len(names) > NAMES_SHOWN)
-            return (f"{', '.join(names[:NAMES_SHOWN])}{more} may {verb} {target.title}, but the share permissions on "
-                    "the old server do not allow that; change the drive's groups, or add --ignore-share-permissions")
+        if sids := [sid for sid in members(groups, directory) - directory.members.get(f"{directory.sid}-512", set())
+                    if not import_acl.grants(acl.entries, directory.by_sid[sid].token, right)]:
+            remedy = "".join(f"{one.message}, so add it to --map; " for one in sorted(unmapped)[:1])
+            return (f"{directory.list_of(sids)} may {verb} {target.title}, but the share permissions on the old server "
+                    f"do not allow that; {remedy}{'or ' * bool(remedy)}change the drive's groups, or add "
+                    "--ignore-share-permissions")
     return None
+
+
+def members(groups: list[str], directory: Directory) -> set[str]:
+    return set().union(*(directory.members.get(profile_groups.sid(name), ()) for name in groups))
+
+
+def shut_out(allowed: set[str], target: Drive, directory: Directory) -> set[str]:
+    """The users whom the imported ACLs name, also through a group, but the drive does not admit."""
+    admins = directory.members.get(f"{directory.sid}-512", set()) | {f"{directory.sid}-500"}
+    named = set().union(*(directory.members.get(sid, ()) for sid in allowed - directory.everybody))
+    groups = shares.groups(target.share) + (guest.public()["settings"].get("admins") or [])
+    return named - admins - members(groups, directory)

@@ -17,7 +17,7 @@ import shares
 from acl_rules import Acl
 from homes import samba_name
 from import_accounts import Directory, User
-from import_metadata import digest
+from import_metadata import STAMP, digest
 from import_report import Finding, closed, lost
 
 DOMAIN_USERS = shares.LOWEST_UID + shares.DOMAIN_USERS
@@ -90,12 +90,14 @@ class Drive(Target):
         return Permissions.of(uid, 0o777 if is_folder else 0o666, share_acl.encode(acl)), set()
 
     def has_default_permissions(self, folder: str) -> bool:
+        """The files that a folder already has would lose the rights that its new ACL lacks."""
+        if set(os.listdir(folder)) - {shares.BIN}:
+            return False
         acl = share_acl.read(folder)
-        if folder == self.root:
-            return bool(acl.entries == share_acl.ROOT)
-        # An interrupted run leaves an empty folder, which the hourly run makes private.
-        return not acl_rules.split(acl)[0] or (not acl_rules.for_users(acl.entries) and not os.listdir(folder)) or (
-            not present(folder).stored)
+        if folder == self.root or STAMP in os.listxattr(folder):  # the latter is another import's
+            return bool(STAMP in os.listxattr(folder) or acl.entries == share_acl.ROOT)
+        # An interrupted run leaves a folder without an ACL, which the hourly run makes private.
+        return not present(folder).stored or not acl_rules.for_users(acl_rules.split(acl)[0])
 
     def bin_for(self, folder: str) -> str:
         """Also with `recycle_days: 0`."""

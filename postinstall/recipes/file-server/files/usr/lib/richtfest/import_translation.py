@@ -20,8 +20,6 @@ from import_metadata import digest
 from import_report import Finding
 from import_target import Permissions, Target
 
-NARROWED = Finding("closed", "narrowed to the users who could enter the folders above it")
-
 
 def parse(descriptor: bytes) -> Acl:
     return share_acl.from_descriptor(ndr_unpack(security.descriptor, descriptor), ADMINISTRATORS, ADMINISTRATORS)
@@ -73,18 +71,21 @@ class Translator:
         directory = self.accounts.directory
         acl, findings = import_acl.mapped(old, self.accounts)
         for gate in around.gates:
-            before, acl = acl, import_acl.limited(acl, gate, is_folder, directory)
-            findings |= {NARROWED} if acl.entries != before.entries and not self.is_unix else set()
+            acl, narrowed = import_acl.limited(acl, gate, is_folder, directory)
+            findings |= narrowed
+        if self.is_unix and not acl.auto_inherited:  # Samba marks what it derives from a Unix mode as protected
+            acl = acl._replace(protected=False)
         if self.is_unix and is_folder:
             acl = import_acl.for_new_files(acl, directory)
-        acl = import_acl.stable(acl, around.entries, is_folder)
+        acl, own = import_acl.stable(acl, around.entries, is_folder, directory)
         permissions, more = target.permissions(acl, is_folder, directory)
-        return Translated(acl, permissions, frozenset(findings | more if target.has_acls else more))
+        return Translated(acl, permissions, frozenset(findings | own | more if target.has_acls else more))
 
     def inside(self, around: Surroundings, folder: Translated, chosen: Acl | None) -> Surroundings:
         """`chosen` is the folder's ACL if someone has set it here. It then also limits what is copied into it."""
         gates = (*([folder.acl.entries] if self.is_unix else around.gates), *([chosen.entries] if chosen else []))
-        return Surroundings((chosen or folder.acl).entries, self.restricting(gates), folder.findings)
+        return Surroundings((chosen or folder.acl).entries, self.restricting(gates),
+                            folder.findings - {import_acl.NOT_INHERITED})
 
     def restricting(self, gates: tuple[Gate, ...]) -> tuple[Gate, ...]:
         return tuple(gate for gate in gates if not import_acl.is_open(gate, self.accounts.directory))

@@ -2,8 +2,10 @@
 """Writes an imported file with its attributes and alternate data streams, as Samba's modules store them."""
 import contextlib
 import errno
+import fcntl
 import functools
 import os
+import signal
 import struct
 import sys
 from collections.abc import Iterable, Iterator
@@ -15,11 +17,11 @@ from import_metadata import KEPT_ATTRIBUTES, NAME_MAX
 from import_report import Stop
 from import_source import ENCRYPTED, File
 from import_target import Permissions
+from versions import RESERVE_MAX, RESERVE_PART
 
 DOS_ATTRIBUTES, STREAM = "user.DOSATTRIB", "user.DosStream.{}:$DATA"
 RESOURCE_FORK, FORK_MAX = "AFP_Resource", 16 << 20
 BTRFS_STREAM_MAX, EXT4_STREAMS_MAX = 15000, 3600  # ext4 has one block for all of a file's streams and its ACL
-RESERVE_PART, RESERVE_MAX = 0.02, 10**9
 PARTIAL = ".richtfest-import.tmp"
 
 
@@ -49,8 +51,19 @@ def apple_double(fork: bytes) -> bytes:
 
 
 def usable_space(path: str) -> int:
+    """Beyond this, the hourly run would delete the previous versions of all drives."""
     space = os.statvfs(path)
     return int(space.f_bavail * space.f_frsize - min(space.f_blocks * space.f_frsize * RESERVE_PART, RESERVE_MAX))
+
+
+def check_closed(path: str) -> None:
+    """A program that has a replaced file open would write to nothing. Only a file that nobody has open gets a lease."""
+    with open(path, "rb") as file:
+        try:
+            fcntl.fcntl(file, fcntl.F_SETSIG, signal.SIGURG)  # SIGIO would end this process
+            fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        except BlockingIOError:
+            raise OSError(errno.EBUSY, "a program has it open on the new drive") from None
 
 
 class Writer:
@@ -68,13 +81,15 @@ class Writer:
         """The file has no name until the block has ended. A user may have saved one with that name meanwhile."""
         path, partial = f"{self.folder}/{name}", f"{self.folder}/{PARTIAL}"
         if size > usable_space(self.folder):
-            raise Stop(f"the disk of {self.folder} is full; enlarge it")
+            raise Stop(f"the disk of {self.folder} is nearly full; enlarge it")
         with open(os.open(self.folder, os.O_TMPFILE | os.O_WRONLY, 0o600), "wb", buffering=0) as file:
             for chunk in chunks:
                 self.progress[1] += len(chunk)
                 while (written := file.write(chunk)) < len(chunk):
                     chunk = chunk[written:]
             yield file.fileno()
+            if replaced:
+                check_closed(path)
             if replaced and os.lstat(path).st_mtime_ns != replaced.st_mtime_ns:
                 raise OSError(errno.EBUSY, "it was changed here during the copy")
             if replaced and os.path.lexists(partial):
@@ -83,6 +98,14 @@ class Writer:
             os.link(f"/proc/self/fd/{file.fileno()}", partial if replaced else path, src_dir_fd=file.fileno())
             if replaced:
                 os.rename(partial, path)
+
+    @contextlib.contextmanager
+    def moved_file(self, name: str, binned: str) -> Iterator[str]:
+        """Takes a file back from the bin. The first rename keeps another worker from taking it too."""
+        os.rename(binned, taken := f"{os.path.dirname(binned)}/.moving-{os.getpid()}")
+        yield taken
+        os.link(taken, f"{self.folder}/{name}")
+        os.unlink(taken)
 
     def describe(self, file: int | str, old: File, name: str, permissions: Permissions, has_sidecar: bool) -> list[str]:
         """Copies the attributes and streams, and returns what is lost. `name` is empty for the folder itself."""

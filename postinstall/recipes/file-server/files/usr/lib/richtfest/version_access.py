@@ -58,7 +58,7 @@ class Share:
         acl = share_acl.read(live := self.folder + path)
         if not path:
             return acl
-        return acl_rules.repaired(acl, share_acl.read(os.path.dirname(live)).entries, os.path.isdir(live))[0]
+        return share_acl.repaired(acl, share_acl.read(os.path.dirname(live)).entries, os.path.isdir(live))[0]
 
     def has(self, identity: tuple[int, int]) -> bool:
         path = btrfs_ioctl.find(self.folder, identity)
@@ -170,6 +170,17 @@ def roots(folder: str) -> list[str]:
 def oldest(folder: str) -> float:
     """When the oldest version was taken. Earlier changes are in all of them."""
     return min((btrfs_ioctl.subvolume(root).created_at for root in roots(folder)), default=0)
+
+
+def close(folder: str, paths: list[str]) -> None:
+    """To all but the admins: an import has removed these, and the old server may have them in a restricted folder."""
+    with homes.locked(LOCK):
+        for root in roots(folder):
+            version = Version(Share(folder), root)
+            for path in paths:
+                if share_acl.is_plain(root + path):
+                    version.changes[path] = Readers(frozenset(), frozenset()), version.identity(path)
+            version.apply()
 
 
 def update(folder: str, paths: Iterable[tuple[str, str]]) -> None:
