@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Brings one folder up to date with the old server's. Only what an import has written, and nobody has changed since, is
-ever replaced or removed. A file appears complete, with its permissions, or not at all."""
-import collections
+ever replaced or removed."""
 import contextlib
 import dataclasses
 import errno
@@ -11,9 +10,7 @@ import os
 import re
 import stat
 import sys
-import time
 from collections.abc import Iterator
-from typing import Any, NamedTuple
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import import_history
@@ -22,72 +19,18 @@ import import_source
 import import_target
 import share_acl
 import shares
-from acl_rules import Acl, for_users
-from import_history import History, Removal, Removed
-from import_metadata import KEPT_ATTRIBUTES, UNKNOWN, Ours, Stamp
+from import_files import OWN_ACL, Files
+from import_history import Removal
+from import_metadata import Ours, Stamp
 from import_report import Finding, Stop, closed, failed, lost
-from import_source import File, Listed, Source
-from import_target import Permissions, Target
-from import_translation import OldAcls, Surroundings, Translated, Translator
-from import_writer import Writer
+from import_source import File, Listed
+from import_target import Target
+from import_task import Context, Outcome, Task, joined
+from import_translation import Surroundings
 
-BLOCK = 4096
-RECENT_SECONDS = 3  # a listing cannot tell two changes within this time apart
 BESIDE = Finding("kept", "the name is taken here, so the old server's version has '(old server)' in its name")
-NEWER = Finding("kept", "changed here, and not overwritten")
-OWN_ACL = Finding("kept", "keeps the permissions that it has here")
 DELETED = Finding("kept", "deleted or moved here, and not copied again; --restore-deleted does that")
 MANGLED = re.compile(r"[^a-z.]{6}~[0-9A-Z](\.[^a-z.]{1,3})?")  # Samba's substitute for a name that Windows forbids
-
-
-@dataclasses.dataclass
-class Context:
-    source: Source
-    server: str
-    translator: Translator
-    old_acls: OldAcls
-    dry_run: bool
-    full: bool  # open unchanged files too
-    restores: bool  # copy what was deleted here
-    excluded: list[str]  # patterns in lower case
-    open_names: set[str]
-    progress: Any  # a shared array: files seen, bytes copied
-    history: History = dataclasses.field(default_factory=History)
-
-    def origin(self, old: str, name: str = "") -> bytes:
-        """For the stamp of the old folder's copy, or of the file `name` in that."""
-        return metadata.digest(f"{self.server}\\{self.source.share}\\{old}/{name}".lower().encode(errors="replace"))
-
-
-class Task(NamedTuple):
-    old: str  # the path in the old share
-    shown: str  # the path below the top of the import
-    path: str
-    target: Target
-    around: Surroundings
-    is_new: bool = False
-    homes: dict[str, Target | str] | None = None  # for a share of homes: each folder's home, or why it has none
-
-
-@dataclasses.dataclass
-class Outcome:
-    tasks: list[Task] = dataclasses.field(default_factory=list)
-    findings: list[tuple[Finding, str]] = dataclasses.field(default_factory=list)
-    counts: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
-    sids: set[str] = dataclasses.field(default_factory=set)  # of this domain, in the ACLs
-    allowed: set[str] = dataclasses.field(default_factory=set)  # those of them that may read something
-    delivered: list[int] = dataclasses.field(default_factory=list)  # keys for the next run's History
-    removed: list[Removed] = dataclasses.field(default_factory=list)
-    reused: list[int] = dataclasses.field(default_factory=list)  # identities of removed files
-
-
-def joined(folder: str, name: str, separator: str = "\\") -> str:
-    return f"{folder}{separator}{name}" if folder else name
-
-
-def blocks(size: int) -> int:
-    """With one for the metadata."""
-    return (size + BLOCK - 1) // BLOCK * BLOCK + BLOCK
 
 
 def alternatives(name: str) -> Iterator[str]:
@@ -96,17 +39,11 @@ def alternatives(name: str) -> Iterator[str]:
         yield metadata.with_suffix(name, f" (old server{f' {number}' * (number > 1)})")
 
 
-class Folder:
+class Folder(Files):
     def __init__(self, context: Context, task: Task) -> None:
-        self.context, self.task, self.outcome, self.writes = context, task, Outcome(), not context.dry_run
+        super().__init__(context, task)
         self.names = set(os.listdir(task.path)) if os.path.isdir(task.path) else set()
         self.claimed = {shares.BIN} if task.path == task.target.root else set()
-        self.origin = context.origin
-        self.translated: dict[bytes, Translated] = {}
-        self.writer = Writer(task.path, self.writes, context.progress)
-
-    def note(self, finding: Finding, name: str = "") -> None:
-        self.outcome.findings.append((finding, "/".join(filter(None, (self.task.shown, name))) or "."))
 
     @contextlib.contextmanager
     def attempt(self, name: str = "") -> Iterator[None]:
@@ -175,21 +112,6 @@ class Folder:
         self.outcome.counts["folders"] += 1
         if self.writes and os.stat(self.task.path).st_mtime_ns != (mtime := metadata.nanoseconds(old.modified)):
             os.utime(self.task.path, ns=(metadata.nanoseconds(old.accessed), mtime))
-
-    def report(self, wanted: Translated, around: Surroundings, name: str = "") -> None:
-        for finding in wanted.findings - around.findings:
-            self.note(finding, name)
-
-    def note_sids(self, acl: Acl) -> None:
-        self.outcome.sids.update([acl.owner], (entry.sid for entry in acl.entries))
-        self.outcome.allowed.update(entry.sid for entry in for_users(acl.entries))
-
-    def translate(self, descriptor: bytes) -> Translated | None:
-        """For a file. None if its old ACL is not stored."""
-        if descriptor not in self.translated and (old := self.context.old_acls.get(descriptor)):
-            self.translated[descriptor] = self.context.translator.translate(old, False, self.inside, self.task.target)
-            self.note_sids(self.translated[descriptor].acl)
-        return self.translated.get(descriptor)
 
     def key(self, entry: Listed) -> int:
         """Stands for this state of the entry in a History."""
@@ -307,100 +229,10 @@ class Folder:
         # Another tool has copied it, but not its permissions.
         return ours.status.st_size == entry.size and abs(ours.status.st_mtime - entry.mtime) < 1
 
-    def keep_edited(self, entry: Listed, name: str, ours: Ours) -> None:
-        """Its permissions still follow the old server's."""
-        self.note(NEWER, entry.name)
-        if not ours.stamp:
-            return
-        with self.context.source.open(joined(self.task.old, entry.name), False) as old:
-            wanted = self.translate(self.context.old_acls.add(old.descriptor()))
-        assert wanted
-        permissions, applied = self.permissions_for(entry, path := f"{self.task.path}/{name}", ours.stamp, wanted)
-        self.outcome.counts["updated"] += applied != ours.stamp.permissions
-        if self.writes and applied != ours.stamp.permissions:
-            permissions.apply(path)
-            metadata.write_stamp(path, ours.stamp._replace(permissions=applied))
-
     def has_changed(self, entry: Listed, ours: Ours) -> bool:
         """On the old server, since the last run. Office programs save by replacing a file, which drops its stamp."""
         return self.key(entry) not in self.context.history and not (
             ours.stamp and entry.size == ours.stamp.size and abs(ours.stamp.mtime_ns / 1e9 - entry.mtime) < 1)
-
-    def permissions_for(self, entry: Listed, path: str, stamp: Stamp | None,
-                        wanted: Translated) -> tuple[Permissions, bytes]:
-        """Those to give the file, and the digest for its stamp."""
-        self.report(wanted, self.inside, entry.name)
-        if not stamp or (have := import_target.present(path)).digest in (stamp.permissions, wanted.permissions.digest):
-            return wanted.permissions, wanted.permissions.digest
-        if stamp.permissions != wanted.permissions.digest:
-            self.note(OWN_ACL, entry.name)
-        return have, stamp.permissions
-
-    def update_unchanged(self, entry: Listed, name: str, ours: Ours) -> bool:
-        """Without opening the old file. Returns False if that is necessary. A listing does not show a change of the
-        ACL, but that of the folder usually changes with it."""
-        stamp, context = ours.stamp, self.context
-        if not stamp or context.full or entry.name.lower() in context.open_names or (
-                (stamp.listed, stamp.size, stamp.size, stamp.attributes, stamp.folder_descriptor) !=
-                (entry.mtime, entry.size, ours.status.st_size, entry.attributes & KEPT_ATTRIBUTES, self.descriptor)):
-            return False
-        if not (wanted := self.translate(stamp.descriptor)) or wanted.permissions.digest != stamp.permissions:
-            return False
-        self.report(wanted, self.inside, entry.name)
-        self.outcome.counts["unopened"] += 1
-        return True
-
-    def transfer(self, entry: Listed, name: str, ours: Ours | None) -> None:
-        path, before = f"{self.task.path}/{name}", ours and ours.stamp
-        with self.context.source.open(joined(self.task.old, entry.name), False) as old:
-            descriptor = self.context.old_acls.add(old.descriptor())
-            wanted = self.translate(descriptor)
-            assert wanted
-            permissions, applied = self.permissions_for(entry, path, before, wanted)
-            mtime = metadata.nanoseconds(old.modified)
-            stamp = Stamp(self.origin(self.task.old, name), entry.mtime, old.size, mtime,
-                          old.attributes & KEPT_ATTRIBUTES, descriptor, self.descriptor, applied)
-            if before and ours and (before.mtime_ns, before.size, ours.status.st_size) == (mtime, old.size, old.size):
-                self.finish(path, old, name, permissions, stamp)
-                self.outcome.counts["updated"] += before.permissions != applied
-                return
-            if not ours and self.reuse(old, name, permissions, stamp):
-                return
-            if self.writes:
-                with self.writer.new_file(name, ours.status if ours else None, old.size, old.chunks()) as file:
-                    self.finish(file, old, name, permissions, stamp)
-            else:
-                self.finish(path, old, name, permissions, stamp)
-            self.outcome.counts.update(copied=1, copied_bytes=old.size,
-                                       growth=blocks(old.size) - (blocks(ours.status.st_size) if ours else 0))
-
-    def reuse(self, old: File, name: str, permissions: Permissions, stamp: Stamp) -> bool:
-        """A file that was moved on the old server is in our bin by now, and needs no second download."""
-        identity = import_history.identity(self.task.target, name, stamp.size, stamp.mtime_ns)
-        if not (binned := self.context.history.spare.get(identity)) or not os.path.exists(binned):
-            return False
-        if self.writes:
-            with self.writer.moved_file(name, binned) as path:
-                self.finish(path, old, name, permissions, stamp)
-        self.outcome.reused.append(identity)
-        return True
-
-    def finish(self, file: int | str, old: File, name: str, permissions: Permissions, stamp: Stamp) -> None:
-        if self.writes:
-            permissions.apply(file)
-        is_complete = self.describe(file, old, name, permissions)
-        if self.writes:
-            os.utime(file, ns=(metadata.nanoseconds(old.accessed), stamp.mtime_ns))
-            is_settled = is_complete and abs(time.time() - stamp.listed) > RECENT_SECONDS
-            metadata.write_stamp(file, stamp._replace(listed=stamp.listed if is_settled else UNKNOWN,
-                                                      mtime_ns=os.stat(file).st_mtime_ns))
-
-    def describe(self, file: int | str, old: File, name: str, permissions: Permissions) -> bool:
-        """Copies the attributes and streams. Returns whether nothing is lost."""
-        losses = self.writer.describe(file, old, name, permissions, has_sidecar=f"._{name}" in self.listed)
-        for message in losses:
-            self.note(lost(message), name)
-        return not losses
 
     def remove_unlisted(self, name: str) -> None:
         """A server may hide what the user cannot read. Opening that raises the error."""

@@ -25,12 +25,13 @@ import shares
 import subvolumes
 from account_hook import Refused
 from import_accounts import NOBODY, Account, Accounts, Directory
-from import_folder import Context, Folder, Outcome, Task
+from import_folder import Folder
 from import_history import History, Removed
 from import_metadata import read_stamp
 from import_report import Finding, Findings, Stop, closed, failed
 from import_source import Source
 from import_target import Drive, Target
+from import_task import Context, Outcome, Task
 from import_translation import OldAcls, Translator
 
 WORKERS = 6

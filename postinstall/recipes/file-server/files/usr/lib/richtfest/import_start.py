@@ -14,9 +14,9 @@ import profile_groups
 import shares
 from account_hook import Refused
 from import_accounts import Accounts, Directory, User
-from import_folder import Context, Task, joined
 from import_metadata import STAMP, read_stamp
 from import_target import Drive, Target
+from import_task import Context, Task, joined
 from import_translation import parse
 
 

@@ -67,7 +67,7 @@ def check_closed(path: str) -> None:
 
 
 class Writer:
-    """For one folder. `progress` is that of import_folder.Context."""
+    """For one folder. `progress` is that of import_task.Context."""
 
     def __init__(self, folder: str, writes: bool, progress: Any) -> None:
         self.folder, self.writes, self.progress = folder, writes, progress
