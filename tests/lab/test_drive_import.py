@@ -235,6 +235,11 @@ def test_a_move_into_a_restricted_folder_leaves_no_open_copy(site, old):
         assert ("localhost" in site.smbclient(old, "Moves", "ben", f"get {version}/{path} -")) == (path == "keep")
     assert not site.files.condition()["warning"]
     assert site.copy(old, "Umzug", "Moves", "--restore-deleted")["copied"] == 2
+    for there_and_back in ("rename Alt Neu", "rename Neu Alt"):
+        old.smbclient("Umzug", there_and_back)
+        with old.opened("Umzug", "keep"):
+            assert site.copy(old, "Umzug", "Moves", status=3)["moved"] == 1
+    assert not site.copy(old, "Umzug", "Moves")["copied"] and (site.folder("Moves") / "Alt/a").exists()
 
 
 def test_a_drive_that_is_in_use_keeps_its_permissions(site, old):

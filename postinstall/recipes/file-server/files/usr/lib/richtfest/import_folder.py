@@ -114,9 +114,8 @@ class Folder(Files):
             os.utime(self.task.path, ns=(metadata.nanoseconds(old.accessed), mtime))
 
     def key(self, entry: Listed) -> int:
-        """Stands for this state of the entry in a History."""
-        return import_history.key(self.task.target.uid, self.task.old.lower(), entry.name.lower(),
-                                  0 if entry.is_folder else entry.mtime, entry.size)
+        return int(import_history.entry_key(self.task.target, self.task.old, entry.name,
+                                            0 if entry.is_folder else entry.mtime, entry.size))
 
     def is_excluded(self, name: str) -> bool:
         name, path = name.lower(), joined(self.task.shown, name, "/").lower()
@@ -248,5 +247,7 @@ class Folder(Files):
             return removal.remove(removal.path, self.origin, self.task.old, self.writes)
         finally:
             self.outcome.removed += removal.files
+            if self.writes:
+                self.context.history.forget(removal.keys)
             if self.writes and self.task.target.has_acls:
                 import_history.note_gone(self.task.target.root, removal.gone)

@@ -27,27 +27,43 @@ def key(*values: object) -> int:
     return int.from_bytes(digest(repr(values).encode()))
 
 
+def entry_key(target: Target, old: str, name: str, mtime: int = 0, size: int = 0) -> int:
+    """For a History: this state of a file in the old folder `old`; a folder has neither time nor size."""
+    return key(target.uid, old.lower(), name.lower(), mtime, size)
+
+
 def identity(target: Target, name: str, size: int, mtime_ns: int) -> int:
     """Stays the same if a file is moved."""
     return key(target.root, name.lower(), size, mtime_ns)
+
+
+def read_keys(path: str) -> Iterable[int]:
+    with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+        return array.array("Q", file.read())
+    return ()
 
 
 class History:
     """The keys of the old files and folders that were dealt with. It takes eight bytes for each."""
 
     def __init__(self, path: str = "") -> None:
-        self.keys = array.array("Q")
+        self.path, forgotten = path, set(read_keys(f"{path}.removed"))
+        self.keys = array.array("Q", (one for one in read_keys(path) if one not in forgotten))
         self.spare: dict[int, str] = {}  # where the files that this run has removed are, by identity()
-        with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
-            self.keys.frombytes(file.read())
 
     def __contains__(self, wanted: int) -> bool:
         index = bisect.bisect_left(self.keys, wanted)
         return index < len(self.keys) and self.keys[index] == wanted
 
+    def forget(self, keys: list[int]) -> None:
+        """What the import has removed was not deleted by a user, so it is copied if it returns."""
+        with open(f"{self.path}.removed", "ab") as file:
+            file.write(array.array("Q", keys).tobytes())
 
-def store(path: str, keys: Iterable[int]) -> None:
-    guest.put(path, array.array("Q", sorted(set(keys))).tobytes(), 0o600)
+    def store(self, delivered: Iterable[int], is_complete: bool) -> None:
+        earlier = () if is_complete else History(self.path).keys
+        guest.put(self.path, array.array("Q", sorted({*delivered, *earlier})).tobytes(), 0o600)
+        guest.put(f"{self.path}.removed", "", 0o600)
 
 
 def note_gone(root: str, paths: list[str]) -> None:
@@ -83,6 +99,7 @@ class Removal:
     shown: str
     files: list[Removed] = dataclasses.field(default_factory=list)
     gone: list[str] = dataclasses.field(default_factory=list)  # the highest paths that no longer exist
+    keys: list[int] = dataclasses.field(default_factory=list)  # in the History
 
     def remove(self, path: str, origin: Callable[..., bytes], old: str, writes: bool) -> bool:
         """Returns whether nothing is left. `old` is the old path of the folder that contains it."""
@@ -90,7 +107,12 @@ class Removal:
         if not os.path.lexists(path):  # a resource fork that went with its file
             return True
         if not stat.S_ISDIR((status := os.lstat(path)).st_mode):
-            return Ours(status, read_stamp(path, origin(old, name))).is_imported() and self.remove_file(path, writes)
+            if not Ours(status, read_stamp(path, origin(old, name))).is_imported():
+                return False
+            self.remove_file(path, writes)
+            self.keys += [entry_key(self.target, old, name, int(status.st_mtime) + rounded, status.st_size)
+                          for rounded in (0, 1)]
+            return True
         if not read_stamp(path, origin(inner := f"{old}\\{name}" if old else name)):
             return False
         count, children = len(self.gone), sorted(os.listdir(path), key=lambda child: child.startswith("._"))
@@ -99,9 +121,10 @@ class Removal:
         if writes:
             os.rmdir(path)
         self.gone[count:] = [path]
+        self.keys.append(entry_key(self.target, old, name))
         return True
 
-    def remove_file(self, path: str, writes: bool) -> bool:
+    def remove_file(self, path: str, writes: bool) -> None:
         (folder, name), status, place = os.path.split(path), os.lstat(path), path
         if writes:
             import_writer.check_closed(path)
@@ -112,4 +135,3 @@ class Removal:
         self.files.append(Removed(identity(self.target, name, status.st_size, status.st_mtime_ns), place,
                                   self.shown + path.removeprefix(self.path)))
         self.gone.append(path)
-        return True

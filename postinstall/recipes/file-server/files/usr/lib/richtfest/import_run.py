@@ -86,11 +86,11 @@ class Run:
             [*SYSTEM_FILES, *(pattern.replace("\\", "/").rstrip("/").lower() for pattern in request["exclude"])],
             open_names or set(), multiprocessing.RawArray("q", 2))
         self.first = import_start.first_task(self.context, old, request["target"])
-        self.history_file = f"{self.state}/history-{self.context.origin(self.first.old, self.first.path).hex()}"
-        if read_stamp(self.first.path, self.context.origin(self.first.old)):
-            self.context.history = History(self.history_file)
-        else:  # later, the old share is made read-only
-            self.check_share_acl()
+        origin = self.context.origin
+        self.context.history = History(f"{self.state}/history-{origin(self.first.old, self.first.path).hex()}")
+        if not read_stamp(self.first.path, origin(self.first.old)):
+            del self.context.history.keys[:]  # the target is new, or was emptied
+            self.check_share_acl()  # only now: for the last run, the old share is made read-only
         source.disconnect()
 
     def load_accounts(self, source: Source) -> Accounts:
@@ -154,8 +154,8 @@ class Run:
             self.close_versions()
         if self.writes:  # only what is on the disk may count as delivered
             guest.run("sync", "--file-system", self.first.path)
-            import_history.store(self.history_file,
-                                 self.delivered + self.context.history.keys * bool(self.findings.total("failed")))
+            history = self.context.history
+            history.store(self.delivered, not (history.keys and self.findings.total("failed")))
 
     def close_versions(self) -> None:
         """The import writes past Samba, so files-watch does not see its changes."""
