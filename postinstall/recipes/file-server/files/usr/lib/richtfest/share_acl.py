@@ -127,7 +127,7 @@ def wider_groups(_stamp: int) -> acl_rules.Wider:
 
 def repaired(acl: Acl, parent: list[Entry], is_folder: bool) -> tuple[Acl, bool]:
     """The memberships are read only for an ACL that does not follow from its folder's."""
-    if (result := acl_rules.repaired(acl, parent, is_folder))[1] and os.path.exists(member_accounts.STATE):
+    if (result := acl_rules.repaired(acl, parent, is_folder)) != (acl, False) and os.path.exists(member_accounts.STATE):
         return acl_rules.repaired(acl, parent, is_folder, wider_groups(os.stat(member_accounts.STATE).st_mtime_ns))
     return result
 
