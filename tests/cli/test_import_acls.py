@@ -42,7 +42,7 @@ def test_nobody_gains_a_right_and_with_all_accounts_nobody_loses_one(is_unix, al
     numbers, rids = random.Random(76), [*USERS, *GROUPS, *([] if all_known else UNKNOWN)]
     for _ in range(1500):
         members = {rid: numbers.sample([*GROUPS, *UNKNOWN], numbers.randrange(4)) for rid in USERS}
-        accounts = names.Accounts(new := directory(members), {}, {}, look_up)
+        accounts = names.Accounts(new := directory(members), [], {}, look_up)
         folder, file = random_acl(numbers, rids), random_acl(numbers, rids)
         gate, acl = acls.mapped(folder, accounts)[0].entries, acls.mapped(file, accounts)[0]
         if is_unix and not acls.is_open(gate, new):
@@ -67,7 +67,9 @@ def test_a_group_stays_in_an_acl_if_one_member_cannot_enter_the_folder():
 
 
 def test_a_later_map_replaces_only_the_names_that_it_has():
-    assert names.merged({"old\\ben": "-", "old\\max": "-"}, {"max": "1"}) == {"old\\ben": "-", "max": "1"}
+    tables = names.merged([{f"{OLD}-1100".lower(): "-", "old\\n1101": "-"}], {"n1100": f"{NEW}-6102"})
+    (accounts := names.Accounts(directory(), tables, {}, look_up)).resolve([f"{OLD}-1100", f"{OLD}-1101"])
+    assert [one.new for one in accounts.known.values()] == [f"{NEW}-6102", "-"]
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
@@ -87,9 +89,9 @@ def test_a_wrong_map_is_refused(text, message):
 
 
 def test_a_match_outlasts_the_old_controller_and_a_group_never_becomes_a_user():
-    first = names.Accounts(directory(), {}, {}, look_up)
+    first = names.Accounts(directory(), [], {}, look_up)
     first.resolve([f"{OLD}-1100"])
-    assert names.Accounts(directory(), {}, first.known, lambda _: {}).known[f"{OLD}-1100"].new == f"{NEW}-6100"
+    assert names.Accounts(directory(), [], first.known, lambda _: {}).known[f"{OLD}-1100"].new == f"{NEW}-6100"
     assert first.match(f"{OLD}-9", "OLD\\n1100", False).new == ""
 
 

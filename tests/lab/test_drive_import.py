@@ -21,7 +21,7 @@ OLD_STAFF = {"anna": ["staff", "Personal"], "ben": ["staff"], "c.mueller": ["sta
 STAFF = {"anna": "office,personal", "ben": "office", "clara": "office,azubis", "dora": "office"}
 OLD_NAMES = {"clara": "c.mueller"}
 MAP = "# old = new\r\nstaff = office\r\nc.mueller;clara\r\n"
-DRIVES = ("Firma", "Second", "Closed", "Nas", "Small", "Shared", "Resume", "Moves", "Used")
+DRIVES = ("Firma", "Second", "Closed", "Nas", "Small", "Shared", "Resume", "Moves", "Used", "Both")
 DEEP = "Projekte/" + "/".join(f"Ebene {number} mit einem sehr langen Namen für Übersicht" for number in range(8))
 STAFF_MAY, READERS = "OLD\\staff:ALLOWED/OI|CI/CHANGE", "OLD\\staff:ALLOWED/OI|CI/READ"
 
@@ -205,7 +205,7 @@ def test_a_second_run_brings_the_changes_and_overwrites_nothing_of_ours(site, ol
     assert after == before and after["ben"] == dict.fromkeys(after["ben"], [])
     site.files.run("sh", "-ec", "cd /srv/disk2/shares/second; touch -r same /run/t; : >same; touch -r /run/t same")
     assert "same" in found(site.copy(old, "Zwei", "Second"), "kept")  # a program may keep a file's time
-    site.files.run("find", "/var/lib/richtfest/import", "-name", "history-*", "-delete")
+    site.files.run("find", "/var/lib/richtfest/import", "-name", "history*", "-delete")
     assert "same" not in found(site.copy(old, "Zwei", "Second"), "kept")  # after a power cut in the first run
     assert (site.folder("Second") / "same").read_text() == old.path("/etc/hosts").read_text()
     old.run("smbcacls", f"//{old.address}/Zwei", "ours", "-U", old.admin, "--add", "ACL:OLD\\ben:DENIED/0/FULL",
@@ -240,6 +240,22 @@ def test_a_move_into_a_restricted_folder_leaves_no_open_copy(site, old):
         with old.opened("Umzug", "keep"):
             assert site.copy(old, "Umzug", "Moves", status=3)["moved"] == 1
     assert not site.copy(old, "Umzug", "Moves")["copied"] and (site.folder("Moves") / "Alt/a").exists()
+
+
+def test_renames_on_the_old_server_respect_what_was_done_here(site, old):
+    new_share(old, "Beide", "mkdir P; mkdir P/A; mkdir P/B; mkdir Lohn; mkdir Akten; mkdir X; mkdir HR; " + "; ".join(
+        f"put /etc/hosts {name}" for name in ("P/A/IM1", "P/B/IM1", "Lohn/a", "Akten/e", "saved", "X/a")))
+    old.run("sh", "-ec", "cd /srv/Beide/P; printf x | dd of=B/IM1 conv=notrunc; touch -r A/IM1 B/IM1")
+    site.copy(old, "Beide", "Both")
+    site.restrict(old, "Both", "Lohn")
+    site.smbclient(old, "Both", "ben", "put /etc/passwd Akten/e; del saved; put /etc/passwd saved; rename X/a HR/a")
+    old.smbclient("Beide", "rename P Q; rename Lohn Lohn2026; rename Akten HR/Akten; rename saved HR/saved")
+    report = site.copy(old, "Beide", "Both", "--exclude=/X")
+    assert [(site.folder("Both") / f"Q/{name}/IM1").read_text()[0] for name in "AB"] == ["1", "x"]
+    assert site.readers(old, "Both", "Lohn2026/a") == ["anna"]
+    assert "set its permissions" in found(report, "lost")["Lohn"]
+    assert all("but changed here" in found(report, "kept")[path] for path in ("Akten/e", "saved"))
+    assert not site.copy(old, "Beide/X", "Both/X")["copied"] and not site.copy(old, "Beide", "Both")["copied"]
 
 
 def test_a_drive_that_is_in_use_keeps_its_permissions(site, old):
@@ -284,6 +300,7 @@ def test_the_modes_of_a_nas_keep_their_effect(site, nas):
     nas.run("sh", "-ec", "cd /srv/public; mkdir -m 770 hr; mkdir -m 700 ben; mkdir hr/sub '#recycle' 'Recycle Bin'; "
             "for f in a hr/a hr/sub/a ben/a 'Recycle Bin/a' '#recycle/a'; do echo text >\"$f\"; done; chmod 775 .; "
             "chown -R anna:staff .; chgrp personal hr; chown -R ben ben; chmod 664 a hr/a; echo b >A; "
+            "install -m 664 a filed; chown ben:staff filed; "
             "mkdir -m 775 team team/2023; install -m 664 a team/2023/a; chown -R ben:staff team; touch '12:30.pdf'")
     (top / "big").write_text("text")
     nas.run("python3", "-c", "import os; os.setxattr('/srv/public/big', 'user.DosStream.x:$DATA', bytes(3700))")
@@ -297,7 +314,10 @@ def test_the_modes_of_a_nas_keep_their_effect(site, nas):
     assert site.readers(nas, "Nas", "hr/sub/new") == ["anna"]
     assert any("substitute" in message for message in found(report, "lost").values())
     site.restrict(nas, "Nas", "team")
+    site.smbclient(nas, "Nas", "anna", "rename filed hr/filed")
     site.files.program("files-upkeep")
+    assert [site.access(nas, "Nas", user, ["hr/filed"])["hr/filed"] for user in ("anna", "dora")] == [
+        ["read", "write"], []]
     assert site.readers(nas, "Nas", "team/2023/a") == ["anna"]
     nas.run("chmod", "700", "/srv/public/team")
     nas.path("/etc/samba/smb.conf").write_text(nas.path("/etc/samba/smb.conf").read_text() + "hide unreadable = yes\n")
@@ -345,7 +365,11 @@ def test_each_home_goes_to_its_user_and_a_leavers_stays_closed(site, old):
     site.node.node.path("/run/homes.txt").write_text("emil = emil\n")
     site.node.json(*site.words(old, "Users", "Home", "--map=/run/homes.txt"), input=PASSWORD)
     site.node.run("user", "retire", "emil")
-    assert "retired as emil." in found(site.copy(old, "Users", "Home"), "closed")["emil"]
+    site.node.node.path("/run/drive.txt").write_text("gone = ben\n")
+    site.node.json(*site.words(old, "Users/gone", "Firma/Gone", "--map=/run/drive.txt"), input=PASSWORD)
+    report = site.copy(old, "Users", "Home")
+    assert "retired as emil." in found(report, "closed")["emil"] and "gone" in found(report, "closed")
+    assert "still in Home/emil." in found(report, "kept")["emil"]
 
 
 def test_a_dry_run_names_the_quota_and_a_full_one_stops_the_import(site, old):
@@ -394,7 +418,7 @@ def test_an_interrupted_import_warns_and_resumes(domain, site, old, how):
     command = site.node.spawn(*site.words(old, "Lang", f"Resume/{how}", "--map=/run/map.txt"))
     command.stdin.write(PASSWORD + "\n")
     command.stdin.flush()
-    wait_for(lambda: len(list(site.folder("Resume").glob(f"{how}/**/*.txt"))) > 10, "the first files")
+    wait_for(lambda: len(list(site.folder("Resume").glob(f"{how}/**/*.txt"))) > 10, "the first files", 60)
     assert site.node.json("drive", "status")["state"] == "running"
     assert "another import" in site.node.run(*site.words(old, "Lang", "Resume"), input=PASSWORD, status=64)
     if how == "kill":

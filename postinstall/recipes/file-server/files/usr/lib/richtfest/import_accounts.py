@@ -86,19 +86,23 @@ def read_map(data: bytes, directory: Directory) -> dict[str, str]:
     return found
 
 
-def merged(earlier: dict[str, str], table: dict[str, str]) -> dict[str, str]:
-    """A map for one share must not undo that for another."""
-    names = {key.rpartition("\\")[2] for key in table}
-    return {key: new for key, new in earlier.items() if key.rpartition("\\")[2] not in names} | table
+def merged(earlier: list[dict[str, str]], table: dict[str, str]) -> list[dict[str, str]]:
+    """Newest first. A map for one share must not undo that for another."""
+    older = ({key: new for key, new in one.items() if key not in table} for one in earlier)
+    return list(filter(None, [table, *older]))
+
+
+def mapped_to(tables: list[dict[str, str]], keys: list[str]) -> str:
+    return next((table[key] for table in tables for key in keys if key in table), "")
 
 
 class Accounts:
     """`earlier` is `known` of the previous runs. It keeps a match through a rename, and the names if the old domain
     controller is gone."""
 
-    def __init__(self, directory: Directory, table: dict[str, str], earlier: dict[str, Account],
+    def __init__(self, directory: Directory, tables: list[dict[str, str]], earlier: dict[str, Account],
                  look_up: Callable[[list[str]], dict[str, tuple[str, bool]]]) -> None:
-        self.directory, self.table, self.earlier, self.look_up = directory, table, earlier, look_up
+        self.directory, self.tables, self.earlier, self.look_up = directory, tables, earlier, look_up
         self.known: dict[str, Account] = {}
         self.used: set[str] = set()  # the SIDs, and the names of homes, that this run has met
         self.learn(list(earlier))
@@ -122,9 +126,8 @@ class Accounts:
         return [key.lower() for key in (sid, name, name.rpartition("\\")[2]) if key]
 
     def match(self, sid: str, name: str, is_user: bool) -> Account:
-        for key in self.keys(sid, name):
-            if key in self.table:
-                return Account(name, is_user, self.table[key])
+        if new := mapped_to(self.tables, self.keys(sid, name)):
+            return Account(name, is_user, new)
         if fixed := self.equivalent(sid):
             return Account(name, is_user, fixed)
         if (before := self.earlier.get(sid)) and before.by_name and before.new:

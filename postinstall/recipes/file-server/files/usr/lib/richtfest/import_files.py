@@ -9,6 +9,7 @@ import import_history
 import import_metadata as metadata
 import import_target
 from acl_rules import Acl, for_users
+from import_acl import NOT_INHERITED
 from import_metadata import KEPT_ATTRIBUTES, UNKNOWN, Ours, Stamp
 from import_report import Finding, lost
 from import_source import File, Listed
@@ -73,11 +74,13 @@ class Files:
     def permissions_for(self, entry: Listed, path: str, stamp: Stamp | None,
                         wanted: Translated) -> tuple[Permissions, bytes]:
         """Those to give the file, and the digest for its stamp."""
-        self.report(wanted, self.inside, entry.name)
         if not stamp or (have := import_target.present(path)).digest in (stamp.permissions, wanted.permissions.digest):
+            self.report(wanted, self.inside, entry.name)
             return wanted.permissions, wanted.permissions.digest
         if stamp.permissions != wanted.permissions.digest:
             self.note(OWN_ACL, entry.name)
+        for finding in wanted.findings & {NOT_INHERITED}:
+            self.note(finding, entry.name)
         return have, stamp.permissions
 
     def update_unchanged(self, entry: Listed, name: str, ours: Ours) -> bool:
@@ -120,11 +123,14 @@ class Files:
 
     def reuse(self, old: File, name: str, permissions: Permissions, stamp: Stamp) -> bool:
         """A file that was moved on the old server is in our bin by now, and needs no second download."""
-        identity = import_history.identity(self.task.target, name, stamp.size, stamp.mtime_ns)
-        if not (binned := self.context.history.spare.get(identity)) or not os.path.exists(binned):
+        identity = import_history.identity(self.task.target, name, stamp.size, stamp.mtime_ns, old.created)
+        if not (binned := self.context.history.spare.get(identity)) or not os.path.exists(binned.place):
             return False
+        if binned.has_own_acl:
+            permissions = import_target.present(binned.place)
+            self.note(OWN_ACL, name)
         if self.writes:
-            with self.writer.moved_file(name, binned) as path:
+            with self.writer.moved_file(name, binned.place) as path:
                 self.finish(path, old, name, permissions, stamp)
         self.outcome.reused.append(identity)
         return True

@@ -90,12 +90,14 @@ class Folder(Files):
         is_chosen = have.digest != wanted.permissions.digest and (
             have.digest != before.permissions if before else not task.target.has_default_permissions(task.path))
         chosen = share_acl.read(task.path) if is_chosen and task.target.has_acls else None
-        self.report(wanted, task.around)
+        self.generation = before.listed if before else task.generation
+        if not chosen:
+            self.report(wanted, task.around)
         self.note_sids(wanted.acl)
         if chosen and (not before or before.permissions != wanted.permissions.digest):
             self.note(OWN_ACL)
         self.inside = context.translator.inside(task.around, wanted, chosen)
-        stamp = Stamp(self.origin(task.old), 0, 0, 0, old.attributes, self.descriptor, b"\0" * 8,
+        stamp = Stamp(self.origin(task.old), self.generation, 0, 0, old.attributes, self.descriptor, b"\0" * 8,
                       before.permissions if before and is_chosen else wanted.permissions.digest)
         if stamp != before or context.full or not (is_chosen or have == wanted.permissions):
             self.outcome.counts["updated"] += bool(before and before.permissions != stamp.permissions)
@@ -114,8 +116,8 @@ class Folder(Files):
             os.utime(self.task.path, ns=(metadata.nanoseconds(old.accessed), mtime))
 
     def key(self, entry: Listed) -> int:
-        return int(import_history.entry_key(self.task.target, self.task.old, entry.name,
-                                            0 if entry.is_folder else entry.mtime, entry.size))
+        return int(import_history.entry_key(self.generation, self.task.old, entry.name,
+                                            *() if entry.is_folder else (entry.mtime, entry.size)))
 
     def is_excluded(self, name: str) -> bool:
         name, path = name.lower(), joined(self.task.shown, name, "/").lower()
@@ -135,7 +137,8 @@ class Folder(Files):
         if self.context.translator.is_unix and MANGLED.fullmatch(name):
             self.note(lost("Windows forbids its real name, so it has a substitute; rename it on the old server"), name)
         (self.update_folder if entry.is_folder else self.update_file)(entry, name)
-        return self.outcome.delivered.append(self.key(entry))
+        keys = {self.key(entry), import_history.entry_key(self.generation, self.task.old, entry.name)}
+        return self.outcome.delivered.extend(one for one in keys if one not in self.context.history)
 
     def claim(self, name: str) -> tuple[str, Ours | None]:
         """Clients ignore case, so another spelling here is the same file."""
@@ -155,29 +158,31 @@ class Folder(Files):
         return not self.context.restores and self.key(entry) in self.context.history
 
     def has_nothing_new(self, task: Task) -> bool:
-        """Keeps the history of a folder that was deleted here, without creating it."""
-        context, todo, delivered = dataclasses.replace(self.context, dry_run=True, progress=[0, 0]), [task], []
+        """For a folder that was deleted here."""
+        context, todo = dataclasses.replace(self.context, dry_run=True, progress=[0, 0]), [task]
         while todo:
             outcome = Folder(context, todo.pop()).run()
             if outcome.counts["copied"] or any(finding.kind == "failed" for finding, _ in outcome.findings):
                 return False
             todo += outcome.tasks
-            delivered += outcome.delivered
-        self.outcome.delivered += delivered
         return True
 
     def enter_home(self, child: Task, home: Target) -> None:
         if os.path.isdir(child.path):
             self.note(Finding("kept", f"an earlier run's closed copy is still in {self.task.path}"), child.shown)
         self.claimed.add(os.path.basename(child.path))
-        self.outcome.tasks.append(child._replace(path=home.root, target=home, around=Surroundings()))
+        self.outcome.tasks.append(child._replace(path=home.root, target=home, around=Surroundings(),
+                                                 generation=import_history.new_generation()))
 
     def update_folder(self, entry: Listed, wanted: str) -> None:
         task = self.task
         child = Task(joined(task.old, entry.name), joined(task.shown, entry.name, "/"), f"{task.path}/{wanted}",
-                     task.target, self.inside)
+                     task.target, self.inside, self.generation)
         if task.homes is not None:
-            if isinstance(home := task.homes.get(entry.name, "no user's home"), Target):
+            home = task.homes.get(entry.name, "no user's home")
+            for other in import_target.other_homes(self.origin(child.old), home):
+                self.note(Finding("kept", f"an earlier run's copy is still in {other}"), entry.name)
+            if isinstance(home, Target):
                 return self.enter_home(child, home)
             self.note(closed(f"{home}, so copied to {task.path} in the guest"), entry.name)
         for candidate in self.free_alternatives(wanted):
@@ -186,7 +191,7 @@ class Folder(Files):
             if not is_new or not ours or self.remove(name):
                 break
         child = child._replace(path=f"{task.path}/{name}", is_new=is_new)
-        if is_new and self.was_deleted_here(entry) and self.has_nothing_new(child):
+        if is_new and task.homes is None and self.was_deleted_here(entry) and self.has_nothing_new(child):
             return self.note(DELETED, entry.name)
         if is_new and self.writes:
             os.mkdir(child.path, 0o700)
@@ -235,19 +240,22 @@ class Folder(Files):
 
     def remove_unlisted(self, name: str) -> None:
         """A server may hide what the user cannot read. Opening that raises the error."""
-        path, old = f"{self.task.path}/{name}", joined(self.task.old, name)
-        if os.path.lexists(path) and metadata.STAMP in os.listxattr(path, follow_symlinks=False):
+        task, origin = self.task, self.origin
+        path, old = f"{task.path}/{name}", joined(task.old, name)
+        if (import_history.entry_key(self.generation, task.old, name) in self.context.history or
+                metadata.read_stamp(path, origin(task.old, name)) or metadata.read_stamp(path, origin(old))):
             self.context.source.check_absent(old)
-            self.remove(name)
+            self.remove(name, is_gone=True)
 
-    def remove(self, name: str) -> bool:
+    def remove(self, name: str, is_gone: bool = False) -> bool:
         """Returns whether the name is free."""
-        removal = Removal(self.task.target, f"{self.task.path}/{name}", joined(self.task.shown, name, "/"))
+        task, removal = self.task, Removal(self.task.target, self.origin, self.writes)
         try:
-            return removal.remove(removal.path, self.origin, self.task.old, self.writes)
+            return bool(removal.remove(f"{task.path}/{name}", joined(task.shown, name, "/"), task.old, self.generation))
         finally:
             self.outcome.removed += removal.files
+            self.outcome.findings += removal.findings * is_gone
             if self.writes:
-                self.context.history.forget(removal.keys)
-            if self.writes and self.task.target.has_acls:
-                import_history.note_gone(self.task.target.root, removal.gone)
+                self.context.history.drop(removal.keys)
+            if self.writes and task.target.has_acls:
+                import_history.note_gone(task.target.root, removal.gone)

@@ -18,52 +18,71 @@ import import_jobs
 import import_writer
 import version_access
 from import_metadata import Ours, digest, read_stamp
-from import_target import Target
+from import_report import Finding
+from import_target import Target, present
 
 GONE = f"{import_jobs.STATE}/gone.jsonl"
+STAYS = Finding("kept", "moved or deleted on the old server, but changed here; move or delete it yourself")
+OWN_ACL_GONE = Finding("lost", "moved or deleted on the old server; if it has a new place, set its permissions again")
+
+
+class Removed(NamedTuple):
+    identity: int
+    place: str
+    shown: str
+    has_own_acl: bool  # set here
 
 
 def key(*values: object) -> int:
-    return int.from_bytes(digest(repr(values).encode()))
+    return int.from_bytes(digest(repr(values).encode())) & ~1
 
 
-def entry_key(target: Target, old: str, name: str, mtime: int = 0, size: int = 0) -> int:
-    """For a History: this state of a file in the old folder `old`; a folder has neither time nor size."""
-    return key(target.uid, old.lower(), name.lower(), mtime, size)
+def new_generation() -> int:
+    return int.from_bytes(os.urandom(7))
 
 
-def identity(target: Target, name: str, size: int, mtime_ns: int) -> int:
+def entry_key(generation: int, old: str, name: str, *state: int) -> int:
+    """For a History: an entry of the old folder `old`, or with its time and size, that state of a file."""
+    return key(generation, old.lower(), name.lower(), *state)
+
+
+def identity(target: Target, name: str, size: int, mtime_ns: int, created: int) -> int:
     """Stays the same if a file is moved."""
-    return key(target.root, name.lower(), size, mtime_ns)
+    return key(target.root, name.lower(), size, mtime_ns, created)
 
 
-def read_keys(path: str) -> Iterable[int]:
+def read_keys(path: str) -> "array.array[int]":
     with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
-        return array.array("Q", file.read())
-    return ()
+        return array.array("Q", (data := file.read())[:len(data) // 8 * 8])
+    return array.array("Q")
 
 
 class History:
-    """The keys of the old files and folders that were dealt with. It takes eight bytes for each."""
+    """The keys of what the imports from one server have dealt with: a sorted file, and a log of later changes. In the
+    log, the lowest bit is set for a key that was dropped."""
 
     def __init__(self, path: str = "") -> None:
-        self.path, forgotten = path, set(read_keys(f"{path}.removed"))
-        self.keys = array.array("Q", (one for one in read_keys(path) if one not in forgotten))
-        self.spare: dict[int, str] = {}  # where the files that this run has removed are, by identity()
+        self.path, self.log, self.keys = path, f"{path}.log", read_keys(path)
+        self.spare: dict[int, Removed] = {}  # the files that this run has removed, by identity()
+        if changes := {one & ~1: one & 1 for one in read_keys(self.log)}:
+            self.keys = array.array("Q", sorted([*(one for one in self.keys if one not in changes),
+                                                 *(one for one, is_dropped in changes.items() if not is_dropped)]))
 
     def __contains__(self, wanted: int) -> bool:
         index = bisect.bisect_left(self.keys, wanted)
         return index < len(self.keys) and self.keys[index] == wanted
 
-    def forget(self, keys: list[int]) -> None:
-        """What the import has removed was not deleted by a user, so it is copied if it returns."""
-        with open(f"{self.path}.removed", "ab") as file:
+    def add(self, keys: Iterable[int]) -> None:
+        with open(self.log, "ab") as file:
             file.write(array.array("Q", keys).tobytes())
 
-    def store(self, delivered: Iterable[int], is_complete: bool) -> None:
-        earlier = () if is_complete else History(self.path).keys
-        guest.put(self.path, array.array("Q", sorted({*delivered, *earlier})).tobytes(), 0o600)
-        guest.put(f"{self.path}.removed", "", 0o600)
+    def drop(self, keys: list[int]) -> None:
+        """What the import has removed was not deleted by a user, so it is copied if it returns."""
+        self.add(one | 1 for one in keys)
+
+    def compact(self) -> None:
+        guest.put(self.path, self.keys.tobytes(), 0o600)
+        guest.put(self.log, "", 0o600)
 
 
 def note_gone(root: str, paths: list[str]) -> None:
@@ -83,55 +102,58 @@ def close_versions() -> None:
     guest.put(GONE, "", 0o600)
 
 
-class Removed(NamedTuple):
-    identity: int
-    place: str
-    shown: str
-
-
 @dataclasses.dataclass
 class Removal:
-    """Of a file or folder. It moves only what an import has written, and only to the bin: the old server may have lost
-    the original."""
+    """It moves only what an import has written, and only to the bin: the old server may have lost the original."""
 
     target: Target
-    path: str
-    shown: str
+    origin: Callable[..., bytes]
+    writes: bool
     files: list[Removed] = dataclasses.field(default_factory=list)
+    findings: list[tuple[Finding, str]] = dataclasses.field(default_factory=list)
     gone: list[str] = dataclasses.field(default_factory=list)  # the highest paths that no longer exist
     keys: list[int] = dataclasses.field(default_factory=list)  # in the History
 
-    def remove(self, path: str, origin: Callable[..., bytes], old: str, writes: bool) -> bool:
-        """Returns whether nothing is left. `old` is the old path of the folder that contains it."""
+    def remove(self, path: str, shown: str, old: str, generation: int) -> bool:
+        """Returns whether nothing is left. `old` and `generation` are those of the folder that contains it."""
         name = os.path.basename(path)
         if not os.path.lexists(path):  # a resource fork that went with its file
             return True
-        if not stat.S_ISDIR((status := os.lstat(path)).st_mode):
-            if not Ours(status, read_stamp(path, origin(old, name))).is_imported():
-                return False
-            self.remove_file(path, writes)
-            self.keys += [entry_key(self.target, old, name, int(status.st_mtime) + rounded, status.st_size)
-                          for rounded in (0, 1)]
-            return True
-        if not read_stamp(path, origin(inner := f"{old}\\{name}" if old else name)):
+        status, inner = os.lstat(path), f"{old}\\{name}" if old else name
+        ours = Ours(status, read_stamp(path, self.origin(inner) if stat.S_ISDIR(status.st_mode) else
+                                       self.origin(old, name)))
+        if not ours.stamp or not (stat.S_ISDIR(status.st_mode) or ours.is_imported()):
+            self.findings.append((STAYS, shown))
             return False
-        count, children = len(self.gone), sorted(os.listdir(path), key=lambda child: child.startswith("._"))
-        if [child for child in children if not self.remove(f"{path}/{child}", origin, inner, writes)]:
+        has_own_acl = self.target.has_acls and present(path).digest != ours.stamp.permissions
+        if not stat.S_ISDIR(status.st_mode):
+            self.remove_file(path, shown, status, has_own_acl)
+            # The listing rounds the time.
+            self.keys += [entry_key(generation, old, name, int(status.st_mtime) + up, status.st_size) for up in (0, 1)]
+        elif not self.remove_folder(path, shown, inner, ours.stamp.listed):
             return False
-        if writes:
-            os.rmdir(path)
-        self.gone[count:] = [path]
-        self.keys.append(entry_key(self.target, old, name))
+        elif has_own_acl:
+            self.findings.append((OWN_ACL_GONE, shown))
+        self.keys.append(entry_key(generation, old, name))
         return True
 
-    def remove_file(self, path: str, writes: bool) -> None:
-        (folder, name), status, place = os.path.split(path), os.lstat(path), path
-        if writes:
+    def remove_folder(self, path: str, shown: str, old: str, generation: int) -> bool:
+        count, children = len(self.gone), sorted(os.listdir(path), key=lambda child: child.startswith("._"))
+        if [one for one in children if not self.remove(f"{path}/{one}", f"{shown}/{one}", old, generation)]:
+            return False
+        if self.writes:
+            os.rmdir(path)
+        self.gone[count:] = [path]
+        return True
+
+    def remove_file(self, path: str, shown: str, status: os.stat_result, has_own_acl: bool) -> None:
+        (folder, name), place = os.path.split(path), path
+        known = identity(self.target, name, status.st_size, status.st_mtime_ns, import_writer.created(path))
+        if self.writes:
             import_writer.check_closed(path)
             binned = self.target.bin_for(folder)
             os.rename(path, place := homes.unused(f"{binned}/{name}"))
             if os.path.lexists(fork := f"{folder}/._{name}"):
                 os.rename(fork, homes.unused(f"{binned}/._{name}"))
-        self.files.append(Removed(identity(self.target, name, status.st_size, status.st_mtime_ns), place,
-                                  self.shown + path.removeprefix(self.path)))
+        self.files.append(Removed(known, place, shown, has_own_acl))
         self.gone.append(path)

@@ -26,7 +26,7 @@ class Stamp(NamedTuple):
     """What the import has left in a file or folder. A rename here invalidates it."""
 
     origin: bytes  # digest of the server, the old path and the name here
-    listed: int  # the time in the old listing, or UNKNOWN to open the file again
+    listed: int  # the time in the old listing, or UNKNOWN to open the file again; a folder's generation
     size: int
     mtime_ns: int
     attributes: int

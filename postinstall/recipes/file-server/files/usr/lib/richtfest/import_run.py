@@ -35,6 +35,7 @@ from import_task import Context, Outcome, Task
 from import_translation import OldAcls, Translator
 
 WORKERS = 6
+SAVE_SECONDS = 30
 FILES_PER_POOL = 100000  # Samba's Python binding leaks memory with each file that it opens
 ACCOUNTS_SHOWN = 5000
 SYSTEM_FILES = ["$recycle.bin", "/recycler", "/system volume information", "/dfsrprivate", "#recycle", "/#snapshot",
@@ -69,7 +70,7 @@ class Run:
         self.growth: collections.Counter[Target] = collections.Counter()
         self.sids: set[str] = set()
         self.allowed: set[str] = set()
-        self.delivered, self.reused = array.array("Q"), set[int]()
+        self.delivered, self.saved, self.reused = array.array("Q"), time.monotonic(), set[int]()
         self.removed: list[Removed] = []
         self.notes: list[str] = []
         source = Source(host, share, request["user"], request.pop("password"))
@@ -85,27 +86,28 @@ class Run:
             not self.writes, request["full"], request["restore_deleted"],
             [*SYSTEM_FILES, *(pattern.replace("\\", "/").rstrip("/").lower() for pattern in request["exclude"])],
             open_names or set(), multiprocessing.RawArray("q", 2))
-        self.first = import_start.first_task(self.context, old, request["target"])
-        origin = self.context.origin
-        self.context.history = History(f"{self.state}/history-{origin(self.first.old, self.first.path).hex()}")
-        if not read_stamp(self.first.path, origin(self.first.old)):
-            del self.context.history.keys[:]  # the target is new, or was emptied
+        self.first = import_start.first_task(self.context, old, request["target"], self.home_maps)
+        self.context.history = History(f"{self.state}/history")
+        self.is_repeated = bool(read_stamp(self.first.path, self.context.origin(self.first.old)))
+        if not self.is_repeated:
             self.check_share_acl()  # only now: for the last run, the old share is made read-only
         source.disconnect()
 
     def load_accounts(self, source: Source) -> Accounts:
         directory, stored = read_directory(), json.loads(guest.get(f"{self.state}/accounts.json") or "{}")
         self.map = import_accounts.read_map(base64.b64decode(self.request.get("map", "")), directory)
-        table = import_accounts.merged(stored.get("map", {}), self.map)
-        if table != self.map:
+        is_for_homes = [name.lower() for name in self.request["target"]] == ["home"]
+        self.home_maps = import_accounts.merged(stored.get("home_maps", []), self.map if is_for_homes else {})
+        tables = import_accounts.merged(stored.get("maps", []), self.map)
+        if any(table != self.map for table in tables):
             self.notes.append("The map files of earlier runs from this server apply too.")
         earlier = {sid: Account(*values) for sid, values in stored.get("accounts", {}).items()}
-        return Accounts(directory, table, earlier, source.names)
+        return Accounts(directory, tables, earlier, source.names)
 
     def save_accounts(self) -> None:
         if self.writes:
-            guest.put(f"{self.state}/accounts.json",
-                      json.dumps({"map": self.accounts.table, "accounts": self.accounts.known}), 0o600)
+            import_jobs.store(f"{self.state}/accounts.json", {"maps": self.accounts.tables, "home_maps": self.home_maps,
+                                                              "accounts": self.accounts.known})
 
     def check_share_acl(self) -> None:
         if not isinstance(target := self.first.target, Drive) or self.request["ignore_share_permissions"]:
@@ -144,18 +146,25 @@ class Run:
             guest.directory(self.state, 0o700)
             self.first.target.prepare()
             os.makedirs(self.first.path, 0o700, exist_ok=True)
+            self.context.history.compact()
         self.save_accounts()
         try:
             postponed: list[Task] = []
-            self.process([self.first], postponed if self.context.history.keys else None, report)
-            self.context.history.spare = {one.identity: one.place for one in self.removed}
+            self.process([self.first], postponed if self.is_repeated else None, report)
+            equal = collections.Counter(one.identity for one in self.removed)  # their contents may differ
+            self.context.history.spare = {one.identity: one for one in self.removed if equal[one.identity] == 1}
             self.process(postponed, None, report)
         finally:
+            self.save_history()
             self.close_versions()
-        if self.writes:  # only what is on the disk may count as delivered
+
+    def save_history(self) -> None:
+        """Only what is on the disk may count as delivered."""
+        if self.writes:
             guest.run("sync", "--file-system", self.first.path)
-            history = self.context.history
-            history.store(self.delivered, not (history.keys and self.findings.total("failed")))
+            self.context.history.add(self.delivered)
+        self.saved = time.monotonic()
+        del self.delivered[:]
 
     def close_versions(self) -> None:
         """The import writes past Samba, so files-watch does not see its changes."""
@@ -189,6 +198,8 @@ class Run:
             for future in done:
                 self.take(*(result := future.result()))
                 yield from reversed(result[1].tasks)
+            if time.monotonic() > self.saved + SAVE_SECONDS:
+                self.save_history()
             if time.monotonic() > reported + 1:
                 reported = time.monotonic()
                 report({"files": self.context.progress[0], "copied_bytes": self.context.progress[1]})

@@ -7,41 +7,43 @@ import sys
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
 import import_acl
+import import_history
 import import_source
 import import_target
 import member_accounts
 import profile_groups
 import shares
 from account_hook import Refused
-from import_accounts import Accounts, Directory, User
+from import_accounts import Accounts, Directory, User, mapped_to
 from import_metadata import STAMP, read_stamp
 from import_target import Drive, Target
 from import_task import Context, Task, joined
 from import_translation import parse
 
 
-def user_of_home(context: Context, old_path: str, name: str) -> tuple[User | None, bool]:
-    """Also returns whether the map file names the folder. Otherwise its user must have been able to open it."""
+def user_of_home(context: Context, old_path: str, name: str, tables: list[dict[str, str]]) -> tuple[User | None, bool]:
+    """Also returns whether a map names the folder. Otherwise its user must have been able to open it. Only the maps
+    that were given for the homes count: a successor on a drive is not meant to get the leaver's private files."""
     accounts = context.translator.accounts
-    if name in accounts.table:
+    if new := mapped_to(tables, [name]):
         accounts.used.add(name)
-        return accounts.directory.by_sid.get(accounts.table[name]), True
+        return accounts.directory.by_sid.get(new), True
     with context.source.open(old_path, True) as folder:
         old = parse(folder.descriptor())
     entries = import_acl.mapped(old, accounts)[0].entries
-    namesakes = [one.new for sid in (old.owner, *(entry.sid for entry in old.entries))
+    namesakes = [one.new if one.by_name else mapped_to(tables, accounts.keys(sid, one.name))
+                 for sid in (old.owner, *(entry.sid for entry in old.entries))
                  if (one := accounts.known[sid]).is_user and one.name.lower().endswith(f"\\{name}")]
     user = accounts.directory.by_sid.get(namesakes[0]) if namesakes else accounts.directory.users.get(name)
     return user if user and import_acl.grants(entries, user.token, import_acl.READ_DATA) else None, False
 
 
-def assign_homes(context: Context, old: str) -> dict[str, Target | str]:
-    """A home takes one folder. A map that names a leaver's successor is not meant for the leaver's private files."""
+def assign_homes(context: Context, old: str, tables: list[dict[str, str]]) -> dict[str, Target | str]:
+    """A home takes one folder."""
     candidates: dict[User, dict[str, Target]] = {}
-    for entry in context.source.listing(old):
+    for entry in (entry for entry in context.source.listing(old) if entry.is_folder):
         with contextlib.suppress(import_source.Error):  # the folder's own task lists it
-            user, is_gift = user_of_home(context, joined(old, entry.name), entry.name.lower()) if entry.is_folder else (
-                None, False)
+            user, is_gift = user_of_home(context, joined(old, entry.name), entry.name.lower(), tables)
             if user:
                 home = import_target.home(guest.public()["settings"], user, is_gift)
                 candidates.setdefault(user, {})[entry.name] = home
@@ -95,7 +97,7 @@ def existing_spelling(target: Target, names: list[str]) -> str:
     return str(path)
 
 
-def first_task(context: Context, old: list[str], names: list[str]) -> Task:
+def first_task(context: Context, old: list[str], names: list[str], home_maps: list[dict[str, str]]) -> Task:
     """`old` are the folders in the old share, and `names` the drive and its folders."""
     target, folders = choose_target(guest.public()["settings"], names, context.translator.accounts)
     if target.has_acls and not shares.is_converted(target.root):
@@ -110,7 +112,7 @@ def first_task(context: Context, old: list[str], names: list[str]) -> Task:
     if target.has_acls:
         check_unused(path, context.origin(top), "/".join([target.title, *folders]))
     return Task(top, "", path, target, context.translator.above(above, path, target),
-                homes=assign_homes(context, top) if is_all_homes else None)
+                import_history.new_generation(), homes=assign_homes(context, top, home_maps) if is_all_homes else None)
 
 
 def share_acl_problem(descriptor: bytes, target: Drive, accounts: Accounts) -> str | None:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import acl_rules
+import guest
 import import_acl
 import recycle_bins
 import share_acl
@@ -17,7 +18,7 @@ import shares
 from acl_rules import Acl
 from homes import samba_name
 from import_accounts import Directory, User
-from import_metadata import STAMP, digest
+from import_metadata import STAMP, digest, read_stamp
 from import_report import Finding, closed, lost
 
 DOMAIN_USERS = shares.LOWEST_UID + shares.DOMAIN_USERS
@@ -148,3 +149,9 @@ def home(settings: dict, user: User, is_gift: bool) -> Private:
 def unclaimed(settings: dict) -> Private:
     """For the folders of an old share of homes that belong to no user here."""
     return Private(root := f"{shares.home(settings)}/.imported", root, None)
+
+
+def other_homes(origin: bytes, own: Target | str) -> list[str]:
+    """Those that have a copy of the old folder with that origin."""
+    return [f"Home/{os.path.basename(path)}" for path in share_homes.in_use(guest.public()["settings"])
+            if read_stamp(path, origin) and not (isinstance(own, Target) and path == own.root)]

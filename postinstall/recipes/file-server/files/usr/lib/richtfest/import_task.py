@@ -39,6 +39,8 @@ class Task(NamedTuple):
     path: str
     target: Target
     around: Surroundings
+    # Identifies the import that has created a folder, so that the History of an earlier copy does not apply to it.
+    generation: int = 0  # of the folder above
     is_new: bool = False
     homes: dict[str, Target | str] | None = None  # for a share of homes: each folder's home, or why it has none
 

@@ -30,6 +30,11 @@ def set_attributes(file: int | str, attributes: int, created: int) -> None:
     os.setxattr(file, DOS_ATTRIBUTES, struct.pack("<HHHHIIQ", 0, 5, 5, 0, 0x11, attributes & KEPT_ATTRIBUTES, created))
 
 
+def created(path: str) -> int:
+    """As set_attributes() or Samba has stored it."""
+    return int.from_bytes(os.getxattr(path, DOS_ATTRIBUTES)[-8:], "little")
+
+
 def storable_streams(sizes: dict[str, int], on_btrfs: bool, acl_size: int) -> list[str]:
     """The smallest first, so that one large stream does not displace the others."""
     found, left = [], EXT4_STREAMS_MAX - acl_size
