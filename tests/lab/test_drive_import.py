@@ -21,7 +21,7 @@ OLD_STAFF = {"anna": ["staff", "Personal"], "ben": ["staff"], "c.mueller": ["sta
 STAFF = {"anna": "office,personal", "ben": "office", "clara": "office,azubis", "dora": "office"}
 OLD_NAMES = {"clara": "c.mueller"}
 MAP = "# old = new\r\nstaff = office\r\nc.mueller;clara\r\n"
-DRIVES = ("Firma", "Second", "Closed", "Nas", "Small", "Shared", "Resume", "Moves", "Used", "Both")
+DRIVES = ("Firma", "Second", "Closed", "Nas", "Small", "Shared", "Resume", "Moves", "Used", "Both", "Parts")
 DEEP = "Projekte/" + "/".join(f"Ebene {number} mit einem sehr langen Namen für Übersicht" for number in range(8))
 STAFF_MAY, READERS = "OLD\\staff:ALLOWED/OI|CI/CHANGE", "OLD\\staff:ALLOWED/OI|CI/READ"
 
@@ -258,6 +258,26 @@ def test_renames_on_the_old_server_respect_what_was_done_here(site, old):
     assert not site.copy(old, "Beide/X", "Both/X")["copied"] and not site.copy(old, "Beide", "Both")["copied"]
 
 
+def test_no_restriction_or_file_is_lost_without_a_word(site, old):
+    new_share(old, "Teile", "mkdir X; mkdir L; mkdir HR; " + "; ".join(
+        f"put /etc/hosts {name}" for name in ("X/a", "L/e", "f", "v")))
+    for source, target, *options in (("Teile", "Parts", "--exclude=/X"), ("Teile/X", "Parts/X")):
+        site.copy(old, source, target, *options)
+    old.smbclient("Teile", "put /etc/group v")
+    site.copy(old, "Teile", "Parts")
+    site.restrict(old, "Parts", "L")
+    old.run("smbcacls", f"//{site.address}/Parts", "f", "-U", "AD\\boss", "--set", "ACL:AD\\personal:ALLOWED/0/FULL",
+            PASSWD=site.passwords["boss"])
+    site.smbclient(old, "Parts", "anna", "put /etc/passwd L/e; rename X HR/X")
+    old.smbclient("Teile", "rename L N; rename f g; del v")
+    report = site.copy(old, "Teile", "Parts")
+    assert all("set its permissions again" in found(report, "lost")[path] for path in ("L", "f"))
+    assert not (site.folder("Parts") / "X").exists()
+    old.smbclient("Teile", "put /etc/hosts v")
+    old.run("touch", "-d", "2020-01-01", "/srv/Teile/v")  # its first version, from a backup
+    assert site.copy(old, "Teile", "Parts")["copied"] == 1
+
+
 def test_a_drive_that_is_in_use_keeps_its_permissions(site, old):
     new_share(old, "Neu", "put /etc/hosts theirs")
     new_share(old, "Andere", "put /etc/hosts other")
@@ -370,6 +390,9 @@ def test_each_home_goes_to_its_user_and_a_leavers_stays_closed(site, old):
     report = site.copy(old, "Users", "Home")
     assert "retired as emil." in found(report, "closed")["emil"] and "gone" in found(report, "closed")
     assert "still in Home/emil." in found(report, "kept")["emil"]
+    site.node.node.path("/run/homes.txt").write_text("OLD\\dora = -\n")
+    report = site.node.json(*site.words(old, "Users", "Home", "--map=/run/homes.txt"), input=PASSWORD)
+    assert "dora" not in [one["old"] for one in report["homes"]]
 
 
 def test_a_dry_run_names_the_quota_and_a_full_one_stops_the_import(site, old):

@@ -129,6 +129,7 @@ class Files:
         if binned.has_own_acl:
             permissions = import_target.present(binned.place)
             self.note(OWN_ACL, name)
+            self.outcome.counts["updated"] += 1  # so the hourly run starts, and narrows it to its new folder
         if self.writes:
             with self.writer.moved_file(name, binned.place) as path:
                 self.finish(path, old, name, permissions, stamp)

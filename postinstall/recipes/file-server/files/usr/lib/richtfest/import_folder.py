@@ -119,6 +119,10 @@ class Folder(Files):
         return int(import_history.entry_key(self.generation, self.task.old, entry.name,
                                             *() if entry.is_folder else (entry.mtime, entry.size)))
 
+    def keys(self, entry: Listed) -> set[int]:
+        """Of its state and of its name."""
+        return {self.key(entry), import_history.entry_key(self.generation, self.task.old, entry.name)}
+
     def is_excluded(self, name: str) -> bool:
         name, path = name.lower(), joined(self.task.shown, name, "/").lower()
         return any(fnmatch.fnmatchcase(path if "/" in pattern else name, pattern.lstrip("/"))
@@ -137,8 +141,7 @@ class Folder(Files):
         if self.context.translator.is_unix and MANGLED.fullmatch(name):
             self.note(lost("Windows forbids its real name, so it has a substitute; rename it on the old server"), name)
         (self.update_folder if entry.is_folder else self.update_file)(entry, name)
-        keys = {self.key(entry), import_history.entry_key(self.generation, self.task.old, entry.name)}
-        return self.outcome.delivered.extend(one for one in keys if one not in self.context.history)
+        return self.outcome.delivered.extend(one for one in self.keys(entry) if one not in self.context.history)
 
     def claim(self, name: str) -> tuple[str, Ours | None]:
         """Clients ignore case, so another spelling here is the same file."""
@@ -155,7 +158,7 @@ class Folder(Files):
 
     def was_deleted_here(self, entry: Listed) -> bool:
         """For an entry that is missing. Moving it into a restricted folder must not bring back an open copy."""
-        return not self.context.restores and self.key(entry) in self.context.history
+        return not self.context.restores and all(key in self.context.history for key in self.keys(entry))
 
     def has_nothing_new(self, task: Task) -> bool:
         """For a folder that was deleted here."""
@@ -190,7 +193,8 @@ class Folder(Files):
             is_new = not (ours and stat.S_ISDIR(ours.status.st_mode))
             if not is_new or not ours or self.remove(name):
                 break
-        child = child._replace(path=f"{task.path}/{name}", is_new=is_new)
+        own = self.context.history.generations.get(self.origin(child.old, path := f"{task.path}/{name}").hex())
+        child = child._replace(path=path, is_new=is_new, generation=own or self.generation)
         if is_new and task.homes is None and self.was_deleted_here(entry) and self.has_nothing_new(child):
             return self.note(DELETED, entry.name)
         if is_new and self.writes:

@@ -64,6 +64,7 @@ class History:
     def __init__(self, path: str = "") -> None:
         self.path, self.log, self.keys = path, f"{path}.log", read_keys(path)
         self.spare: dict[int, Removed] = {}  # the files that this run has removed, by identity()
+        self.generations: dict[str, int] = import_jobs.stored(f"{path}.json")  # of each import's top folder
         if changes := {one & ~1: one & 1 for one in read_keys(self.log)}:
             self.keys = array.array("Q", sorted([*(one for one in self.keys if one not in changes),
                                                  *(one for one, is_dropped in changes.items() if not is_dropped)]))
@@ -79,6 +80,11 @@ class History:
     def drop(self, keys: list[int]) -> None:
         """What the import has removed was not deleted by a user, so it is copied if it returns."""
         self.add(one | 1 for one in keys)
+
+    def note_generation(self, place: bytes, generation: int) -> None:
+        """A later import of the folder above needs it if users have moved this one away."""
+        self.generations[place.hex()] = generation
+        import_jobs.store(f"{self.path}.json", self.generations)
 
     def compact(self) -> None:
         guest.put(self.path, self.keys.tobytes(), 0o600)
@@ -130,10 +136,10 @@ class Removal:
             self.remove_file(path, shown, status, has_own_acl)
             # The listing rounds the time.
             self.keys += [entry_key(generation, old, name, int(status.st_mtime) + up, status.st_size) for up in (0, 1)]
-        elif not self.remove_folder(path, shown, inner, ours.stamp.listed):
-            return False
-        elif has_own_acl:
-            self.findings.append((OWN_ACL_GONE, shown))
+        else:
+            self.findings += [(OWN_ACL_GONE, shown)] * has_own_acl
+            if not self.remove_folder(path, shown, inner, ours.stamp.listed):
+                return False
         self.keys.append(entry_key(generation, old, name))
         return True
 

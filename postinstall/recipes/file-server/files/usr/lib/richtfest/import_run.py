@@ -147,6 +147,9 @@ class Run:
             self.first.target.prepare()
             os.makedirs(self.first.path, 0o700, exist_ok=True)
             self.context.history.compact()
+        if self.writes and not self.is_repeated:
+            self.context.history.note_generation(self.context.origin(self.first.old, self.first.path),
+                                                 self.first.generation)
         self.save_accounts()
         try:
             postponed: list[Task] = []
@@ -209,6 +212,8 @@ class Run:
             self.counts["moved" if one.identity in self.reused else "removed"] += 1
             if one.identity not in self.reused:
                 self.findings.add(REMOVED, one.shown)
+            if one.identity not in self.reused and one.has_own_acl:
+                self.findings.add(import_history.OWN_ACL_GONE, one.shown)
         directory, target = self.accounts.directory, self.first.target
         if isinstance(target, Drive) and (sids := import_start.shut_out(self.allowed, target, directory)):
             self.findings.add(closed(f"{directory.list_of(sids)} had access, but the drive's groups do not include "

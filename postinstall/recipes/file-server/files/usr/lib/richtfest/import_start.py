@@ -25,7 +25,8 @@ def user_of_home(context: Context, old_path: str, name: str, tables: list[dict[s
     """Also returns whether a map names the folder. Otherwise its user must have been able to open it. Only the maps
     that were given for the homes count: a successor on a drive is not meant to get the leaver's private files."""
     accounts = context.translator.accounts
-    if new := mapped_to(tables, [name]):
+    newest = [table for table in tables if any(key.rpartition("\\")[2] == name for key in table)][:1]
+    if new := mapped_to(newest, [name]):
         accounts.used.add(name)
         return accounts.directory.by_sid.get(new), True
     with context.source.open(old_path, True) as folder:
