@@ -9,7 +9,10 @@
 #include "postinstall/probe/probe.h"
 
 #include <curl/curl.h>
+#include <linux/close_range.h>
+#include <pthread.h>
 #include <string.h>
+#include <unistd.h>
 
 #define ATTRIBUTE "defaultNamingContext"
 
@@ -60,13 +63,40 @@ static CURLcode read_root_dse(const char *url, unsigned seconds, const char *ca_
     return code;
 }
 
+struct query {
+    const char *url, *ca_file;
+    unsigned seconds;
+    struct answer *answer;
+    char *why;
+    CURLcode code;
+};
+
+/* libldap closes libcurl's socket, which libcurl then reads, writes and closes again. Another probe may have got that
+ * number meanwhile, so this thread has a descriptor table of its own. */
+static void *query_apart(void *data)
+{
+    struct query *query = data;
+    close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_UNSHARE);
+    query->code = read_root_dse(query->url, query->seconds, query->ca_file, query->answer, query->why);
+    return NULL;
+}
+
+static CURLcode run_query(struct query *query)
+{
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, query_apart, query) != 0)
+        return CURLE_FAILED_INIT;
+    pthread_join(thread, NULL);
+    return query->code;
+}
+
 static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_probe_context *context, char **ret_words)
 {
     unsigned port = probe->port ? probe->port : LDAPS_PORT;
     rf_autofree char *url = rf_format("ldaps://%s:%u/?" ATTRIBUTE "?base", context->address, port);
     rf_autofree struct answer *answer = rf_alloc(sizeof(*answer));
     char why[CURL_ERROR_SIZE] = "";
-    CURLcode code = read_root_dse(url, probe->seconds, context->ca_file, answer, why);
+    CURLcode code = run_query(&(struct query){url, context->ca_file, probe->seconds, answer, why, CURLE_OK});
     const char *found = naming_context(answer);
     if (!found) {
         /* libcurl's own words say what is wrong with a certificate; of all else how many milliseconds it took, which is no news each time */

@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 /* RFC 4511, BER: the answer to the bind (message 1), then to the search (message 2): an entry with one attribute, and its end. */
@@ -174,6 +175,28 @@ static void a_certificate_of_somebody_else_is_no_health(void **state)
     assert_says(answer, sizeof(answer) - 1, "other", RF_HEALTH_WAITING, "SSL certificate problem: ");
 }
 
+static int witness = -1; /* open in the descriptor table that the program's threads share */
+static unsigned stale_closes;
+
+/* Replaces the C library's, also for libcurl. */
+int close(int fd)
+{
+    const int result = (int)syscall(SYS_close, fd);
+    if (result < 0 && fd >= 0 && witness >= 0 && fcntl(witness, F_GETFD) >= 0)
+        stale_closes++;
+    return result;
+}
+
+/* In between, another guest's probe may have opened a file or socket with that number. */
+static void no_shared_descriptor_is_closed_twice(void **state)
+{
+    (void)state;
+    static const char answer[] = CONTEXT DONE;
+    witness = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 200);
+    assert_says(answer, sizeof(answer) - 1, NULL, RF_HEALTH_OK, "answers for");
+    assert_int_equal(stale_closes, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +204,7 @@ int main(void)
         cmocka_unit_test(the_naming_context_is_the_answer),
         cmocka_unit_test(a_certificate_of_somebody_else_is_no_health),
         cmocka_unit_test(a_directory_without_one_is_not_ready),
+        cmocka_unit_test(no_shared_descriptor_is_closed_twice),
     };
     return cmocka_run_group_tests_name("postinstall/probe_ldaps", tests, NULL, NULL);
 }
