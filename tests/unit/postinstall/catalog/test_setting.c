@@ -187,7 +187,7 @@ static void types_are_listed(void **state)
     assert_string_equal(
         names,
         "boolean, country, email, host, integer, netbios, realm, sha256, text, url, uuid, choice, dial, names, paths, "
-        "accounts, shares, compose, stack, variables, url_path, values, files, command, manifests");
+        "accounts, shares, compose, stack, variables, url_path, values, files, command, manifests, ipv4");
     assert_null(rf_setting_type("colour"));
 }
 
