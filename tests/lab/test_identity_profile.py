@@ -77,6 +77,14 @@ def test_renaming_a_group_returns_no_member(domain, node):
     assert [node.users()[name]["groups"] for name in ("bea", "bob")] == [[], ["wages"]]
 
 
+def test_plan_names_a_deleted_group_that_a_new_membership_creates_again(domain, node):
+    apply(node, groups=["choir"])
+    domain.dc.run("samba-tool", "group", "delete", "choir")
+    assert apply(node, groups=["choir"]) == []
+    assert apply(node, {"name": "cora", "groups": ["choir"]}) == ["create the group choir", "create the user cora",
+                                                                  "add cora to choir"]
+
+
 def test_the_record_of_an_earlier_release_is_bound_to_the_renamed_users(domain, node):
     users = [{"name": name, "surname": "Alt", "groups": ["legal", "audit"]} for name in ("Olga", "otto", "oda")]
     apply(node, *users)

@@ -73,8 +73,10 @@ class Comparison:
         return sorted({self.sids[name.lower()] for name in user.get("groups", []) if name.lower() in self.sids})
 
     def new_groups(self) -> list[str]:
+        """A deleted group returns only for a new membership."""
         known = {*self.sids, *map(str.lower, self.made["groups"])}
-        return [name for name in self.group_names if name.lower() not in known]
+        needed = {name.lower() for change in self.changes() for name in change.groups} - self.all_sids.keys()
+        return [name for name in self.group_names if name.lower() not in known or name.lower() in needed]
 
     def new_details(self, user: dict, guid: str) -> dict[str, str]:
         applied = (self.last_details.get(user["name"].lower(), {}),
