@@ -130,6 +130,24 @@ def test_the_hourly_run_closes_versions_and_follows_a_denied_group(domain, files
     files.run("systemctl", "start", WATCH)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("journal", ["kept", "vacuumed"])
+def test_the_service_catches_up_after_a_stop(files, staff, journal):
+    _, ben, boss = staff
+    cursor = files.path("/var/lib/richtfest/share-watch.cursor")
+    before = cursor.read_text() if cursor.exists() else ""
+    assert boss.may(f"mkdir {journal}; put /etc/hosts {journal}/a", "Data")
+    path = f"{take_version(files)}/{journal}/a"
+    soon(lambda: cursor.exists() and cursor.read_text() != before, "the stored position")
+    files.run("systemctl", "stop", WATCH)
+    if journal == "vacuumed":
+        files.run("journalctl", "--rotate", "--vacuum-size=1")
+    restrict(boss, journal)
+    assert reads(ben, path)
+    files.run("systemctl", "start", WATCH)
+    soon(lambda: not reads(ben, path), "the closed version")
+
+
 def fill(user, share, folder):
     """Until even a new folder is refused."""
     user.dc.run("sh", "-c", "head -c 21M /dev/urandom >/var/tmp/large; head -c 16K /dev/urandom >/var/tmp/small")
