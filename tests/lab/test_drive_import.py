@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from richtfest_lab.benches.container import wait_for
+from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.guests.data_disk import attach_disk
 from richtfest_lab.guests.domain import Domain
 from richtfest_lab.guests.managed import Manager
@@ -132,12 +132,12 @@ def test_a_share_arrives_whole_and_each_user_opens_what_she_could(site, old):
     old.restrict("Daten", "Persönal", "OLD\\Personal:ALLOWED/OI|CI/CHANGE")
     old.restrict("Daten", "Vorlagen", READERS, "OLD\\dora:ALLOWED/OI|CI/CHANGE")
     old.set_acl("Daten", "Preise", "OLD\\Azubis:DENIED/OI|CI/FULL", verb="--add")
-    old.run("sh", "-c", "head -c 9M /dev/urandom >/run/large; head -c 3000 /dev/urandom >/run/fork")
+    old.run("sh", "-c", "head -c 9M /dev/urandom >/run/large; head -c 3000 /dev/urandom >/run/fork; : >/run/empty")
     old.smbclient("Daten", "; ".join([
         *(f'put /etc/hosts "{path}"' for path in (
             "Persönal/Kündigung.txt", "Preise/Einkauf.xlsx", "Vorlagen/Brief 100%.dotx", f"{DEEP}/Größe ☃.txt",
             "Kasse.mdb", "nur Ben.txt", "versteckt.ini", "Download.exe", "Bild.psd")),
-        "put /run/large Video.mp4", "put /dev/null leer.txt", "put /etc/os-release Download.exe:Zone.Identifier",
+        "put /run/large Video.mp4", "put /run/empty leer.txt", "put /etc/os-release Download.exe:Zone.Identifier",
         "put /etc/hosts Archiv:Notiz", "put /run/fork Bild.psd:AFP_Resource", "setmode versteckt.ini +hsr",
         "utimes Kasse.mdb 2001:02:03-04:05:06 -1 2011:12:13-14:15:16 -1"]))
     old.smbclient("Daten", "put /etc/hosts Anna.txt; mkdir Persönal/Akten; put /etc/hosts Persönal/Akten/a", "anna")
@@ -407,6 +407,17 @@ def test_a_dry_run_names_the_quota_and_a_full_one_stops_the_import(site, old):
     assert "incomplete" not in (site.files.condition()["warning"] or "")
 
 
+def test_an_import_leaves_the_space_that_the_versions_need(site, old):
+    new_share(old, "Platte", "put /etc/hosts a; put /etc/hosts z.vhdx")
+    space = os.statvfs(site.folder("Shared"))
+    old.run("truncate", f"--size={space.f_bavail * space.f_frsize - 10**8}", "/srv/Platte/z.vhdx")
+    assert "the disk is too small" in found(site.copy(old, "Platte", "Firma/Platte", "--dry-run", status=3),
+                                            "failed").values()
+    assert "is nearly full" in site.copy(old, "Platte", "Firma/Platte", status=3)["error"]
+    assert os.listdir(site.folder("Firma") / "Platte") == ["a"]
+    site.node.run("drive", "cancel")
+
+
 def test_a_drive_may_not_admit_more_than_the_old_share(site, old):
     old.smbclient("Chefs", "put /etc/hosts a")
     sids = [old.run("wbinfo", "--name-to-sid", name).stdout.split()[0] for name in ("Personal", "Domain Admins")]
@@ -430,11 +441,12 @@ def test_mistakes_are_explained_and_change_nothing(site, old):
     assert "incomplete" not in (site.files.condition()["warning"] or "")
 
 
-@pytest.mark.parametrize("how", ["kill", "network", "cancel"])
+@pytest.mark.parametrize("how", ["kill", "network", "silence", "cancel"])
 def test_an_interrupted_import_warns_and_resumes(domain, site, old, how):
     if not old.path("/srv/Lang").exists():
         new_share(old, "Lang", "mkdir Archiv")
         old.upload("Lang", "Archiv", 300)
+        site.files.run("sed", "-i", "s/^TIMEOUT_MS = .*/TIMEOUT_MS = 8000/", "/usr/lib/richtfest/import_source.py")
     shape = ["tc", "-n", domain.dc.network, "qdisc"]
     subprocess.run([*shape, "add", "dev", "files", "root", "tbf", "rate", "2mbit", "burst", "32k", "latency", "1s"],
                    check=True)
@@ -448,6 +460,11 @@ def test_an_interrupted_import_warns_and_resumes(domain, site, old, how):
         site.files.run("systemctl", "kill", "--signal=KILL", "richtfest-import.scope")
     elif how == "network":
         old.run("smbcontrol", "smbd", "kill-client-ip", site.address)
+    elif how == "silence":
+        ip("-n", old.network, "link", "set", "lan", "down")
+        wait_for(lambda: command.poll() is not None, "the timeout", 60)
+        ip("-n", old.network, "link", "set", "lan", "up")
+        assert "connection to the old server was lost" in site.node.json("drive", "status", status=3)["error"]
     else:
         assert site.node.json("drive", "cancel")["stopped"]
     subprocess.run([*shape, "delete", "dev", "files", "root"], check=True)
