@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rehearsal's node is lost, and the CRM continues from its copy at a second site."""
 
+from rehearsal_move_in import import_from_another_node
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import POOL
@@ -17,6 +18,7 @@ def continue_at_second_site(node, office, program):
                  "the first copies", 1200, 1)
         office.crm("bernd").create("party.party", name="Copied GmbH")
         node.succeed("guest", "replicate", "crm")
+        import_from_another_node(node, second, office)
         node.save_journal()
         node.power_off()
         # The other guests have no copy, and their backups are lost with the node.

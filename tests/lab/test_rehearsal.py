@@ -22,7 +22,7 @@ from rehearsal_fleet import manage_from_a_workstation
 from rehearsal_import import import_and_retire
 from rehearsal_keytab import repair_the_keytab
 from rehearsal_kubernetes import deploy_to_kubernetes
-from rehearsal_move_in import bring_the_old_share
+from rehearsal_move_in import bring_the_old_share, resume_after_a_restore
 from rehearsal_office import (PAGE_SECONDS, PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items,
                               assert_healthy, assert_lost_shared_items, assert_refused, disabled_in_domain,
                               failing_probes, kill_restore, restic, run_backup_timer)
@@ -426,6 +426,10 @@ def test_the_file_server_is_restored_with_its_data_disk(node, office, backed_up)
     assert "No logon servers" not in said + node.succeed("apply", "--node")
     assert TEXT in office.share("bernd", "Office", "get prices.txt -")
     assert "too-late.txt" not in office.share("bernd", "Office", "ls")
+
+
+def test_an_import_outlasts_a_backup_and_resumes_in_the_restored_file_server(node, provider, backed_up):
+    resume_after_a_restore(node, provider)
 
 
 @needs_nextcloud
