@@ -4,10 +4,12 @@
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "installer/engine/health_report.h"
+#include "installer/engine/on_node.h"
 #include "installer/engine/root_health.h"
 #include "installer/run/node_lock.h"
 #include "installer/status/upkeep_status.h"
 #include "postinstall/ha/stack.h"
+#include "postinstall/office/drive_import.h"
 #include "postinstall/update/packages.h"
 #include "postinstall/update/record.h"
 #include "postinstall/update/stale.h"
@@ -236,6 +238,13 @@ int rf_maintenance_update(struct rf_maintenance *run, rf_error **err)
     return installed;
 }
 
+/* An import cannot resume by itself, because its password is not stored. */
+static int check_imports(rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    return rf_on_node_open_partly(&node, NULL) < 0 ? 0 : rf_import_check_idle(node.model, err);
+}
+
 static int check_idle(const rf_profile *profile, rf_error **err)
 {
     rf_autojson json_t *report = rf_health_report(profile, RF_REPORT_WATCHED, NULL);
@@ -256,7 +265,7 @@ static int check_idle(const rf_profile *profile, rf_error **err)
         if (rf_json_is(json_array_get(operations, i), "operation", "export"))
             return rf_fail(err, RF_BAD_MACHINE, "guest %s is being exported",
                            rf_json_string(json_array_get(operations, i), "name"));
-    return 0;
+    return check_imports(err);
 }
 
 /* A rollback is the remedy for an unfinished update, and needs its reboot. */

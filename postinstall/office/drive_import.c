@@ -113,6 +113,19 @@ static json_t *next_status(const struct rf_node_guest *guest, rf_error **err)
     }
 }
 
+int rf_import_check_idle(const rf_node_model *model, rf_error **err)
+{
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+        if (!json_array_size(guest->recipe->import) || !rf_guest_is_local(guest))
+            continue;
+        rf_autojson json_t *status = rf_import_call(guest, json_pack("{s:s}", "action", "status"), NULL);
+        if (rf_json_is(status, "state", "running"))
+            return rf_fail(err, RF_BAD_MACHINE, "guest %s is importing files; see 'richtfest drive status'",
+                           guest->asked->name);
+    }
+    return 0;
+}
+
 void rf_import_refresh_warning(const struct rf_node_guest *guest)
 {
     rf_autoagent rf_agent *agent = rf_agent_anywhere(guest);

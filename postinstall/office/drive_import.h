@@ -25,5 +25,8 @@ json_t *rf_import_call(const struct rf_node_guest *guest, json_t *request, rf_er
 json_t *rf_import_wait(const struct rf_node_guest *guest, json_t *status, void (*progress)(const json_t *),
                        rf_error **err);
 
+/* Fails with RF_BAD_MACHINE if a guest of this node says that it runs an import. */
+int rf_import_check_idle(const rf_node_model *model, rf_error **err);
+
 /* Updates the guest's warning now, if it runs on this node. */
 void rf_import_refresh_warning(const struct rf_node_guest *guest);

@@ -69,6 +69,8 @@ def resume_after_a_restore(node, provider):
         command.stdin.flush()
         assert "The guest continues" in command.stdout.readline()
         wait_for(lambda: copied() > 5, "the first files", 120, 1)
+        code, said = node.finish("reboot")
+        assert code == 2 and "files is importing files" in said
         node.succeed("backup", "run", "files")
         saved = copied()
         wait_for(lambda: copied() > saved, "the files after the backup", 60, 1)

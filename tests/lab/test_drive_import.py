@@ -457,6 +457,7 @@ def test_an_interrupted_import_warns_and_resumes(domain, site, old, how):
     assert site.node.json("drive", "status")["state"] == "running"
     assert "another import" in site.node.run(*site.words(old, "Lang", "Resume"), input=PASSWORD, status=64)
     if how == "kill":
+        assert "files is importing files" in site.node.run("reboot", status=2)
         site.files.run("systemctl", "kill", "--signal=KILL", "richtfest-import.scope")
     elif how == "network":
         old.run("smbcontrol", "smbd", "kill-client-ip", site.address)

@@ -96,9 +96,9 @@ const struct rf_subcommand rf_cmd_reboot = {
     RF_OPERATION("reboot", "[--force] [--json]", reboot_node),
     .summary = "reboot the node when that is safe, after moving its HA guests away",
     .help =
-        "Refuses while an array is degraded, a backup or export runs, or an update is unfinished. A cluster member\n"
-        "also waits its turn, and needs all HA guests protected and the others to keep quorum. Its HA guests move\n"
-        "live, or restart if the other node's CPU differs. All other guests restart with the node.\n"
+        "Refuses while an array is degraded, a backup, export or drive import runs, or an update is unfinished.\n"
+        "A cluster member also waits its turn, and needs all HA guests protected and the others to keep quorum. Its\n"
+        "HA guests move live, or restart if the other node's CPU differs. All other guests restart with the node.\n"
         "Exit status 2: the reboot has to wait; --force overrides this. Exit status 3: a guest could not move.\n",
     RF_OPTIONS(RF_FLAG(force, "force", "reboot even if a check fails; HA guests may restart or stay off"),
                RF_OPTION_JSON("print events as JSON lines on standard output")),
