@@ -14,7 +14,8 @@ def reboot_as_an_operator(node):
     node.succeed("profile", "set", grant % "crm", "--yes", "--accept-risks")
     assert node.run(*otto, "guest", "reboot", "dc1", check=False).returncode == 2
     node.run(*otto, "guest", "reboot", "crm")
-    assert "crm" in json.loads(node.run(*otto, "load", "--json", "--hours", "744").stdout)[-1]["guests"]
+    hours = json.loads(node.run(*otto, "load", "--json", "--hours", "744").stdout)
+    assert any("crm" in hour["guests"] for hour in hours)  # it may have been off since the last hour began
     assert ("otto", "richtfest guest reboot crm") in [(one["admin"], one["message"]) for one in node.json("audit")]
     node.succeed("profile", "set", "access.staff=", "--yes")
 
