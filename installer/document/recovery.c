@@ -93,9 +93,7 @@ static void restore_steps(struct rf_html *html)
                     "`sudo richtfest backup files GAST PFAD --at JJJJ-MM-TT --output DATEI`");
     rf_html_element(html, "h3", NULL, "A guest is damaged", "Ein Gast ist beschädigt");
     rf_html_raw(html, "<ol>\n");
-    rf_html_element(html, "li", NULL,
-                    "`sudo richtfest guest shutdown GUEST` (for a highly available guest, apply `ha: false` first)",
-                    "`sudo richtfest guest shutdown GAST` (bei einem hochverfügbaren Gast zuvor `ha: false` anwenden)");
+    rf_html_element(html, "li", NULL, "`sudo richtfest guest shutdown GUEST`", "`sudo richtfest guest shutdown GAST`");
     rf_html_element(html, "li", NULL, "`sudo richtfest backup restore GUEST --at YYYY-MM-DD`",
                     "`sudo richtfest backup restore GAST --at JJJJ-MM-TT`");
     rf_html_element(html, "li", NULL, "`sudo richtfest apply --node`", "`sudo richtfest apply --node`");
