@@ -4,6 +4,7 @@
 import hashlib
 import json
 import re
+import ssl
 import subprocess
 
 import pytest
@@ -123,6 +124,16 @@ def test_a_new_guest_gets_the_defaults_of_new(file):
     assert (cloud["directory"], cloud["settings"]["host"]) == ("dc1", "cloud.firma.example")
     edit(file, "guest", "remove", "erp")
     assert edit(file, "guest", "remove", "cloud") == HEAD + GUESTS
+
+
+def test_only_a_guest_that_can_join_it_gets_an_existing_domain(file):
+    domain = {"name": "office", "realm": "corp.example", "domain": "CORP", "server": "dc01.corp.example",
+              "address": "192.168.10.5", "ou": "Hosted", "user": "richtfest",
+              "ca": ssl.DER_cert_to_PEM_cert(ssl.create_default_context().get_ca_certs(binary_form=True)[0])}
+    file.write_text(HEAD + yaml.safe_dump({"directories": [domain]}))
+    edit(file, "guest", "add", "erp", "--recipe", "windows")
+    edit(file, "guest", "add", "cloud", "--recipe", "nextcloud")
+    assert [guest.get("directory") for guest in yaml.safe_load(file.read_text())["guests"]] == [None, "office"]
 
 
 def test_text_stays_text(file, tmp_path):

@@ -361,8 +361,8 @@ static const char *domain_of(const char *hostname)
     return dot && strchr(dot + 1, '.') ? dot + 1 : hostname;
 }
 
-/* The first domain controller, or else the first existing domain; or NULL. */
-static const char *controller_of(const rf_profile *profile)
+/* The first domain controller, or else the first existing domain if `member` can join that; or NULL. */
+static const char *controller_of(const rf_profile *profile, const struct guest *member)
 {
     rf_autoproblems rf_problems ignored = {0};
     for (const struct rf_guest *guest = profile->guests; guest && guest < profile->guests + profile->guests_count;
@@ -372,7 +372,7 @@ static const char *controller_of(const rf_profile *profile)
         if (recipe && recipe->serves_directory && guest->state == RF_STATE_RUNNING)
             return guest->name;
     }
-    return profile->directories_count ? profile->directories[0].name : NULL;
+    return profile->directories_count && !member->windows ? profile->directories[0].name : NULL;
 }
 
 rf_node *rf_new_guest(const rf_profile *profile, const char *name, const char *recipe_name, const char *bridge)
@@ -382,7 +382,7 @@ rf_node *rf_new_guest(const rf_profile *profile, const char *name, const char *r
     rf_autofree char *text = NULL;
     load_recipe(&guest);
     rf_autorecipe rf_recipe *recipe = guest.recipe;
-    put_guest(&text, &guest, controller_of(profile), domain_of(profile->node.hostname ?: ""));
+    put_guest(&text, &guest, controller_of(profile, &guest), domain_of(profile->node.hostname ?: ""));
     if (bridge)
         put(&text, "    bridge: ", bridge);
     if (bridge && recipe && serves_pcs(&guest))
