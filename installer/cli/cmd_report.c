@@ -18,18 +18,15 @@ static char *default_name(void)
     return rf_format("richtfest-report-%s.tar.gz", stamp);
 }
 
-/* The admin who ran sudo copies it with scp. */
 static int write_archive(const char *path, const struct rf_result *archive, rf_error **err)
 {
-    const char *owner = getenv("SUDO_UID");
     if (strcmp(path, "-") == 0)
         return fwrite(archive->out, 1, archive->out_size, stdout) == archive->out_size && fflush(stdout) == 0
                    ? 0
                    : rf_fail_errno(err, RF_FAILED, errno, "cannot write to standard output");
     if (rf_write_file(path, archive->out, archive->out_size, 0600, err) < 0)
         return -1;
-    if (owner && lchown(path, (uid_t)strtoul(owner, NULL, 10), (gid_t)-1) < 0)
-        fprintf(stderr, "warning: only root can read %s\n", path);
+    rf_give_to_sudo_user(path);
     printf("wrote %s\n", path);
     return 0;
 }
@@ -55,8 +52,8 @@ const struct rf_subcommand rf_cmd_report = {
     .summary = "write an archive for a bug report, without secrets",
     .help = "Collects versions, inventory, firmware, the profile, status and logs in a .tar.gz file, and says which\n"
             "personal data that contains. It sends nothing. It also works in the live system.\n"
-            "FILE is richtfest-report-TIME.tar.gz by default, and - is standard output:\n"
-            "  ssh ADMIN@NODE sudo richtfest report - >report.tar.gz\n",
+            "FILE is richtfest-report-TIME.tar.gz by default, and - is standard output, as for the live system:\n"
+            "  ssh root@SERVER richtfest report - >report.tar.gz\n",
     .words = {0, 1, "give at most one file"},
     .effects = RF_READS_NODE | RF_USES_FILES,
 };

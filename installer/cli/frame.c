@@ -7,6 +7,14 @@
 #include <fcntl.h>
 #include <stdarg.h>
 #include <string.h>
+#include <unistd.h>
+
+void rf_give_to_sudo_user(const char *path)
+{
+    const char *owner = getenv("SUDO_UID");
+    if (owner && lchown(path, (uid_t)strtoul(owner, NULL, 10), (gid_t)-1) < 0)
+        fprintf(stderr, "warning: only root can read %s\n", path);
+}
 
 int rf_usage(struct rf_call *call, const char *format, ...)
 {

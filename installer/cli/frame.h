@@ -44,6 +44,9 @@ int rf_usage(struct rf_call *call, const char *format, ...) RF_PRINTF(2, 3);
 /* The same with the row's complaint about its words. */
 int rf_wrong_words(struct rf_call *call);
 
+/* Makes the admin who ran sudo the owner of a file that the command has written, so that scp can fetch it. */
+void rf_give_to_sudo_user(const char *path);
+
 /* A runner. It is created on demand, because from then on a closed pipe no longer ends the process. */
 rf_runner *rf_call_runner(struct rf_call *call);
 

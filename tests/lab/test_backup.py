@@ -486,9 +486,11 @@ def test_a_directory_is_copied_out_of_a_backup(node, base_image, tmp_path):
     shutil.copy(tmp_path / "raw", node.path("/tmp/raw"))
     node.run("qemu-img", "convert", "-O", "qcow2", "/tmp/raw", DISK)
     save(node)
-    command = node.spawn("richtfest", "backup", "files", "box", "/link", "--output", "/tmp/out.tar")
+    command = node.spawn("richtfest", "backup", "files", "box", "/link", "--output", "/tmp/out.tar", SUDO_UID="1234")
     said = command.communicate()[0]
     assert command.returncode == 0, said
+    copied = node.path("/tmp/out.tar").stat()
+    assert (copied.st_uid, copied.st_mode & 0o777) == (1234, 0o600)  # that admin can fetch it with scp
     with tarfile.open(node.path("/tmp/out.tar")) as archive:
         assert archive.extractfile("link/a; b").read() == data
     assert node.virsh("list", "--all", "--name") == "box"

@@ -197,7 +197,8 @@ const struct rf_subcommand rf_cmd_backup_login = {
 const struct rf_subcommand rf_cmd_backup_key = {
     RF_COMMAND("backup key", "", print_key),
     .summary = "print the repository's password, encrypted to the admins' SSH keys",
-    .help = "    ssh NODE sudo richtfest backup key | age -d -i ~/.ssh/id_ed25519\n",
+    .help = "    ssh -t NODE 'sudo richtfest backup key >backup-key.age'\n"
+            "    ssh NODE cat backup-key.age | age -d -i ~/.ssh/id_ed25519\n",
     .access = RF_ACCESS_PARTLY,
     .effects = RF_REVEALS_SECRETS | RF_CHANGES_BACKUPS,
 };

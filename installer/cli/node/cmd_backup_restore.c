@@ -299,6 +299,8 @@ static int find_files(struct rf_call *call, struct rf_backup *backup, const stru
     const struct options *options = call->options;
     rf_autojson json_t *matches =
         rf_backup_find(backup, call->words[0], options->at, request, call->json ? NULL : print_match, err);
+    if (matches && request->output)
+        rf_give_to_sudo_user(request->output);
     if (matches && call->json)
         rf_print_json(json_pack("{s:O}", "matches", matches));
     else if (matches && options->output)
@@ -327,6 +329,8 @@ static int read_files(struct rf_call *call, rf_error **err)
         snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), &request, err) : NULL;
     if (!answer)
         return -1;
+    if (output)
+        rf_give_to_sudo_user(output);
     if (call->json)
         rf_print_json(RF_STEAL(answer));
     else
