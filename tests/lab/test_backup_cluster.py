@@ -50,7 +50,7 @@ def test_the_lineage_follows_a_move_and_a_lost_guest_is_restored(pair):
     pair.sync()
     n2.power_off()
     n1.richtfest("cluster", "remove", "n2", "--abandon-guests", "--force")
-    assert "richtfest backup restore box" in n1.richtfest("status", check=False).stdout
+    assert "richtfest guest recover box" in n1.richtfest("status", check=False).stdout
     assert f"using backup {second['id'][:8]}" in n1.richtfest("backup", "restore", "box").stdout
     n1.run("qemu-io", "-r", "-c", f"read {PATTERN}", f"{POOL}/box.qcow2")
     n1.apply()

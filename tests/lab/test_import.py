@@ -15,6 +15,7 @@ from richtfest_lab.benches.container import wait_for
 from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.inputs.appliance import ova, ovf
 from richtfest_lab.nodes.container_node import POOL, STATE, running_node
+from richtfest_lab.page.requests import console_until
 from richtfest_lab.suite import LOGS
 
 MIB = 1 << 20
@@ -326,11 +327,7 @@ def test_a_guest_boots_its_iso_until_a_system_is_installed(node, tmp_path):
     refused(node, "truncated", "guest", "cdrom", "box", "/root/short.iso")
     richtfest(node, "guest", "cdrom", "box", "/root/own.iso")
     assert apply_and_boot(node) == "booted from CD\n"
-    page = (TOP / "docs/how-to/install-from-iso.md").read_text()
-    relay = re.search(r"```sh\n(socket=.*?)```", page, re.S)[1]
-    node.daemon("sh", "-c", relay.replace("sudo ", "").replace("win1", "box"))
-    wait_for(lambda: node.run("ss", "-Hltn", "sport = :5900").stdout, "the VNC relay")
-    assert node.run("bash", "-c", "head -c 3 </dev/tcp/127.0.0.1/5900").stdout == "RFB"
+    console_until(node, ["richtfest", "guest", "screen", "box"], "RFB 003.008")
     richtfest(node, "guest", "snapshot", "box", "installing")
 
     richtfest(node, "guest", "cdrom", "box", "--eject")

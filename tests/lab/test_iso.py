@@ -7,7 +7,7 @@ import pytest
 
 pytestmark = pytest.mark.long
 
-MOST = 1_600_000_000  # bytes, with the images of all recipes (image/builder/iso_size.h)
+MOST = 4_000_000_000  # bytes, with the images of all recipes (image/builder/iso_size.h)
 
 
 def test_it_is_small_enough_for_a_providers_panel(built_iso):

@@ -251,7 +251,7 @@ class TestProfile:
         path = tmp_path / "profile.yaml"
         path.write_text(recipe_lab.whole_text(CUSTOMER, AdminKey))
         names = [one["recipe"] for one in yaml.safe_load(path.read_text())["guests"]]
-        assert sorted(names) == sorted(shipped())
+        assert sorted(names) == sorted(shipped().keys() - {"kubernetes", "swarm"})  # these have benches of their own
 
     def test_an_unknown_guest_is_said(self):
         text, _ = recipe_lab.profile_text(CUSTOMER, "tryton", AdminKey)
