@@ -10,6 +10,7 @@ import time
 import pytest
 
 from richtfest_lab import host
+from richtfest_lab.guests.recipe_lab import private_cache
 from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.nodes import drill, small
@@ -79,9 +80,9 @@ def deploy(lab, node, station, built_iso, program):
     assert "has no valid signature" in station.run("deploy", built_iso, *PATIENT, status=3).stdout
     assert len(roots(node)["roots"]) == len(before["roots"])
     signed, now = lab.path("signed.iso"), int(time.time())
-    subprocess.run([program, "image", "build", "--recipe=debian", "--no-refresh", "--cache", host.CACHE, "--sign",
-                    node.key.path, "--output", signed], cwd=host.TOP, env=dict(os.environ, SOURCE_DATE_EPOCH=str(now)),
-                   check=True)
+    subprocess.run([program, "image", "build", "--recipe=debian", "--no-refresh", "--cache", private_cache(lab.folder),
+                    "--sign", node.key.path, "--output", signed], cwd=host.TOP,
+                   env=dict(os.environ, SOURCE_DATE_EPOCH=str(now)), check=True)
     print(station.run("deploy", signed, "--reboot", *PATIENT).stderr)
     os.unlink(signed)
     after, (row,) = roots(node), station.rows("status", "--timeout=180").values()

@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 from richtfest_lab import host
+from richtfest_lab.guests.recipe_lab import private_cache
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.nodes import small
@@ -47,8 +48,8 @@ def test_its_iso_refuses_a_tampered_profile_and_installs_the_signed_one(lab, too
     succeed("dpkg-deb", "--extract", package, lab.path("root"))
     program = lab.path("root/usr/bin/richtfest")
     options = shlex.split(os.environ.get("RF_BUILD_OPTIONS", ""))
-    succeed(program, "image", "build", "--recipe", "debian", "--no-refresh", "--cache", host.CACHE, *options,
-            cwd=lab.folder)
+    succeed(program, "image", "build", "--recipe", "debian", "--no-refresh", "--cache", private_cache(lab.folder),
+            *options, cwd=lab.folder)
 
     with Server(free_port(), reports=Reports(lab.path("events.jsonl"))) as site:
         text = small.profile_text(site, key, shipped_profile)

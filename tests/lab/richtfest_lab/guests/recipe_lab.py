@@ -99,6 +99,17 @@ def taking_turns(cache):
         yield
 
 
+def private_cache(folder):
+    """A copy of the cache for a build with other options, which would prune what later tests need. Cached files are
+    never changed, so hard links will do; but the lock must be the copy's own."""
+    copy = os.path.join(folder, "cache")
+    with taking_turns(host.CACHE):
+        subprocess.run(["cp", "--archive", "--link", host.CACHE, copy], check=True)
+    os.unlink(os.path.join(copy, ".richtfest-cache"))
+    open(os.path.join(copy, ".richtfest-cache"), "x", encoding="ascii").close()
+    return copy
+
+
 def build_images(program, folder, recipes, cache, source, copies=None):
     """The images of these recipes, from a folder of recipes; a second when the cache has them."""
     command = [program, "image", "build", "--guests-only", folder, "--recipe", ",".join(sorted(recipes)), "--cache", cache]
