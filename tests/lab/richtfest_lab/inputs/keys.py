@@ -52,10 +52,10 @@ class Key:
         return shlex.join(["ssh", "-i", shorten(self.path), "-o", f"UserKnownHostsFile={shorten(self.known_hosts)}",
                            "-p", str(port), f"{user}@{HOST}"])
 
-    def scp(self, port, source, target, user="jiku"):
+    def scp(self, port, source, target, user="jiku", timeout=300):
         """Copies a file there."""
         argv = ["scp", "-q", *self.options(BatchMode="yes"), "-P", str(port), source, f"{user}@{HOST}:{target}"]
-        subprocess.run(argv, check=True, timeout=300)
+        subprocess.run(argv, check=True, timeout=timeout)
 
     def sign(self, text):
         """The signature of a profile's text."""
