@@ -31,8 +31,9 @@ LIBRARY  := $(BUILD)/librichtfest.a
 PROGRAM  := $(BUILD)/richtfest
 USER_DATA := postinstall/catalog/user-data.j2
 ISO      := $(BUILD)/richtfest.iso
-# The ISOs of `make test` and `make run` lack recipes, so they must not replace the one that users install from.
+# These lack recipes or contain test copies of applications, so they must not replace the ISO that users install from.
 TEST_ISO := $(BUILD)/test.iso
+LAB_ISO  := $(BUILD)/lab.iso
 RUN_ISO  := $(BUILD)/run.iso
 # The make variables of the sanitizer build, which serves the unit tests and `make lint`. Optimizing it would take
 # longer than running the tests. Only newer releases of clang check function pointer types in C, so none does here.
@@ -57,8 +58,9 @@ tour: deps
 
 # Fills the cache, from which the tour and the rehearsal take the node's root and the guests' images.
 CUSTOMER_RECIPES := active-directory,tryton,terminal-server,nextcloud,file-server,password-portal
+COPIES := PYTHONPATH=tests/lab $(PYTHON) -m richtfest_lab.inputs.copies
 customer-images: test-iso
-	copies=$$(PYTHONPATH=tests/lab $(PYTHON) -m richtfest_lab.inputs.copies) && $(MAKE) iso IMAGE_OPTIONS="$$copies" \
+	copies=$$($(COPIES)) && $(MAKE) iso IMAGE_OPTIONS="$$copies" \
 	  GUESTS_ONLY=$(BUILD)/customer-images RECIPE=$(CUSTOMER_RECIPES)$(MORE_RECIPES) REFRESH=0
 	rm -r $(BUILD)/customer-images
 
@@ -131,19 +133,23 @@ lab-slow: test-iso
 	$(MAKE) test-images
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py slow
 
-## make lab       all tests in VMs, including the upgrades from earlier releases (takes hours)
-lab: deps
-	@tests/deps.sh $(wildcard tests/lab/*-packages.txt) tests/network/packages.txt
-	$(MAKE) iso WITH=ceph,zfs
-	-$(MAKE) release-iso
+## make lab       all lab tests, including the upgrades from earlier releases (takes a day; RF_ARTEFACTS=DIR)
+lab: lab-iso
+	-$(MAKE) earlier-releases
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
 	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
-	$(PYTHON) -m pytest -q -rs -p no:cacheprovider --resume tests/lab
+	RF_ISO=$(LAB_ISO) $(PYTHON) -m pytest -q -rs -p no:cacheprovider --resume tests/lab
 
-## make release-iso   the earlier releases that the upgrade tests need, from git history (RELEASE=COMMIT: that ISO)
-release-iso:
-	set -e; for release in $(or $(RELEASE),f919ad0 cb1405d8); do \
-	  tests/compat/build_release.sh $$release iso RECIPE=debian; done
+## make lab-iso   the packages and the ISO of make lab: build/lab.iso, with Ceph, ZFS and the test copies
+lab-iso: deps
+	@tests/deps.sh $(wildcard tests/lab/*-packages.txt) tests/network/packages.txt
+	copies=$$($(COPIES)) && $(MAKE) iso ISO=$(LAB_ISO) WITH=ceph,zfs IMAGE_OPTIONS="$$copies"
+
+## make earlier-releases   what the upgrade tests start from, out of git history (RELEASE=COMMIT: only that ISO)
+earlier-releases release-iso:
+	set -e; for release in $(or $(RELEASE),f919ad0 cb1405d8 f22f91fa); do \
+	  tests/compat/build_release.sh $$release iso RECIPE=debian$$(test $$release != f22f91fa || echo ,active-directory); \
+	done
 	$(if $(RELEASE),,tests/compat/build_release.sh da8cf7a7 $(filter -j%,$(PARALLEL)) all)
 
 ## make recipe-lab RECIPE=NAME   that recipe's image in QEMU with its seed, without a node; its directory beside it (PROFILE= GUEST= RECIPES=DIR KEEP=1)
@@ -249,6 +255,15 @@ deb:
 	DEB_RULES_REQUIRES_ROOT=no DEB_BUILD_OPTIONS=noautodbgsym debian/rules binary DEB_DIR=$(BUILD)
 	rm -rf $(DEB_STAGING)
 
+## make release SIGN=SSH-KEY   the package, the ISO, its bill of materials and signed checksums, in build/richtfest-VERSION
+##                (RELEASE_DIR=DIR, and the variables of make iso)
+# Whoever downloads the ISO cannot add a kind of pool to it later.
+release: WITH ?= ceph,zfs
+release: REFRESH ?= 1
+release:
+	@MAKE="$(MAKE)" sh image/builder/release.sh "$(or $(RELEASE_DIR),$(BUILD)/richtfest-$(VERSION))" "$(SIGN)" \
+	  WITH=$(WITH) REFRESH=$(REFRESH)
+
 install-program: $(PROGRAM)
 	install -D -m 0755 $(PROGRAM) "$(DESTDIR)$(PREFIX)/bin/richtfest"
 	install -d "$(SHARE)/richtfest/guest"
@@ -302,6 +317,7 @@ clean:
 
 .PHONY: customer-images FORCE deb install-program install-workstation install-node-manual install-help
 .PHONY: machine failover pools rehearsal run-cluster tour check test-iso test-images unit-programs lab-slow release-iso
+.PHONY: lab-iso earlier-releases release
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

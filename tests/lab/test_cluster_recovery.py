@@ -109,7 +109,7 @@ def test_every_guest_returns_to_the_node_where_it_last_ran(site, program):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not os.path.exists(RELEASE_PROGRAM), reason="the release is not built (make release-iso)")
+@pytest.mark.skipif(not os.path.exists(RELEASE_PROGRAM), reason="the release is not built (make earlier-releases)")
 def test_one_export_and_the_backups_of_the_last_release_suffice(site, program):
     shared = f"{BACKUP}guests:\n{GUEST.format('box', '')}{GUEST.format('erp', ', node: n2, replicate: {to: n1}')}"
     n1, n2 = form(site, RELEASE_PROGRAM, shared.replace(", replicate: {to: n1}", ""), BACKUP)

@@ -26,7 +26,7 @@ def site():
     folder = os.path.join(LOGS, "cluster-upgrade")
     shutil.rmtree(folder, ignore_errors=True)
     if not RELEASE.exists():
-        pytest.skip(f"the ISO of release cb1405d8 is not at {RELEASE} (make release-iso)")
+        pytest.skip(f"the ISO of release cb1405d8 is not at {RELEASE} (make earlier-releases)")
     try:
         uml.check_it_runs()
         made = ReleaseSite(str(RELEASE), folder)

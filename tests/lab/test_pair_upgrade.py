@@ -17,7 +17,7 @@ from richtfest_lab.nodes.release_site import interrupt_restore, resume_restore, 
 from richtfest_lab.suite import LOGS
 
 RELEASE = LAST_RELEASE / "build/richtfest"
-pytestmark = [pytest.mark.long, pytest.mark.skipif(not RELEASE.exists(), reason="make release-iso has not run")]
+pytestmark = [pytest.mark.long, pytest.mark.skipif(not RELEASE.exists(), reason="make earlier-releases has not run")]
 
 # `erp` gets a complete restore, and `crm` a live one.
 RESTORED = ("erp", "crm")

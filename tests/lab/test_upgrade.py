@@ -89,7 +89,7 @@ def release_node(cached_node, release, furnish, more=""):
     """(the cached node of that release, its web server). `more` is added to its profile."""
     source = [str(TOP / "build/releases" / release / "build" / name) for name in ("richtfest.iso", "richtfest")]
     if not all(map(os.path.exists, source)):
-        pytest.skip(f"the ISO of release {release} is not at {source[0]} (make release-iso)")
+        pytest.skip(f"the ISO of release {release} is not at {source[0]} (make earlier-releases)")
 
     def text(key, report):
         shipped = TOP / "tests/compat/releases" / release / "profiles/directory.yaml"

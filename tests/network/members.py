@@ -18,7 +18,7 @@ from typing import Any
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = pathlib.Path(os.environ.get("RF_PROGRAM", TOP / os.environ.get("BUILD", "build") / "richtfest"))
-RELEASE = TOP / "build/releases/cb1405d8/build/richtfest"  # make release-iso builds it
+RELEASE = TOP / "build/releases/cb1405d8/build/richtfest"  # make earlier-releases builds it
 SSH_UNIT = TOP / "image/data/root/usr/lib/systemd/system/richtfest-cluster-ssh.service"
 STATE = "/var/lib/richtfest"
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"

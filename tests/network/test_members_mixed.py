@@ -15,7 +15,7 @@ def levels(node):
     return [member.get("level", 0) for _, member in sorted(node.bundle()["members"].items())]
 
 
-@pytest.mark.skipif(not RELEASE.exists(), reason="the release is not built (make release-iso)")
+@pytest.mark.skipif(not RELEASE.exists(), reason="the release is not built (make earlier-releases)")
 def test_new_keys_and_shared_sections_wait_for_the_last_old_member():
     with Site() as site:
         n1 = site.install(1, site.profile(1, 3, [BOX]) + "updates: {at: '01:00'}\n")
