@@ -201,7 +201,8 @@ static char *wrong_notes(const struct work *work)
     rf_autofree char *path = wrong_path(work);
     char *notes = NULL;
     const time_t now = time(NULL);
-    if (stat(path, &status) < 0 || status.st_mtime > now || now - status.st_mtime > DAY)
+    /* time() lags behind the clock of file times by up to a timer tick. */
+    if (stat(path, &status) < 0 || status.st_mtime > now + 1 || now - status.st_mtime > DAY)
         return rf_strdup("");
     return rf_read_file(path, WRONG_MAX, &notes, NULL, NULL) < 0 ? rf_strdup("") : notes;
 }

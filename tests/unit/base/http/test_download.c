@@ -245,6 +245,8 @@ static void what_is_heavy_and_wrong_is_not_fetched_again_today(void **state)
     assert_error_has(error, "is wrong (SHA-256 ");
     assert_int_equal(rf_read_file(wrong, 1000, &notes, NULL, NULL), 0);
     assert_null(strstr(notes, "secret"));
+    const struct timespec next_second[2] = {{.tv_sec = time(NULL) + 1}, {.tv_sec = time(NULL) + 1}};
+    assert_int_equal(utimensat(AT_FDCWD, wrong, next_second, 0), 0);
     assert_int_equal(bring(&desk, &error), -1);
     assert_int_equal(desk.server.count, 1);
     rf_autofree char *text = rf_error_text(error);
