@@ -10,15 +10,15 @@ def log_in(page, url, user, password):
 
 def change_password(page, new):
     """After a login with a password that must be changed."""
-    page.wait(page.element("#newpassword").is_displayed, "the form")
+    page.wait(lambda: page.script("return document.querySelector('#newpassword')?.offsetParent != null"), "the form")
     for field, text in (("new", new), ("confirm", new + "\n")):
         page.element(f"#{field}password").send_keys(text)
 
 
 def wait_changed(page):
     """The page's scripts fill in all its texts."""
-    page.wait(lambda: "changed" in page.element(".message-positive").text, "the confirmation")
+    page.expect(".message-positive", "changed")
 
 
 def wait_refused(page, reason):
-    page.wait(lambda: reason in page.element("#errormsg").text, "the reason for the refusal")
+    page.expect("#errormsg", reason)
