@@ -3,6 +3,7 @@
 
 import json
 import os
+import time
 
 import pytest
 
@@ -41,6 +42,7 @@ def copy_backups(node, *patterns, prune="node"):
     for pattern in patterns:
         node.fill(pattern)
         saved.append(node.save())
+        time.sleep(1 - time.time() % 1)  # of two backups in one second, each would count as the newest
     node.backup("copy")
     return saved
 
