@@ -282,8 +282,8 @@ def test_jobs_behind_a_long_backup_become_overdue(node):
     send(node.server, signal.SIGSTOP)
     due = node.spawn("richtfest", "backup", "due")
     first = node.path(f"{STATE}/backup/jobs/backup-node.json")
-    wait_for(lambda: first.exists() and "running" in node.record("backup-node"), "the identity's backup")
-    assert list(node.record()) == ["since"]
+    wait_for(lambda: first.exists() and first.with_name("backup.box.json").exists(), "the jobs' records")
+    assert list(node.record()) == ["since"] and due.poll() is None
     node.age("jobs/backup.box", 10 * DAY)
     node.age("jobs/backup-node", 10 * DAY)
     assert [job["id"] for job in node.state()["jobs"] if job["overdue"]] == ["backup/box", "backup-node"]
@@ -361,8 +361,8 @@ def test_the_manuals_prune_on_the_server_leaves_backups_working(node):
 def test_the_node_does_not_claim_to_have_pruned_an_append_only_server(node):
     assert node.state()["append_only"] is False
     use_rest(node, SHORT)
-    node.restic("backup", "--tag", "richtfest,guest=box", "--time", "2020-01-01 00:00:00", "/etc/hostname")
-    node.save()
+    (saved,) = json.loads(node.backup("restic", "--", "snapshots", "--json", node.save()).stdout)
+    node.restic("backup", "--tag", ",".join(saved["tags"]), "--time", "2020-01-01 00:00:00", "/etc/hostname")
     node.refused("backup.prune: elsewhere", "prune")
     node.stop_server()
     node.server = node.spawn("restic-rest-server", "--path", SERVED, "--listen", f"127.0.0.1:{PORT}")

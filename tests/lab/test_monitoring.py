@@ -198,6 +198,7 @@ def test_a_silent_channel_is_tested_weekly(node):
 @pytest.mark.long
 def test_a_guest_outage_found_by_the_watch_is_sent(node):
     node.run("sh", "-ec", f"mkdir -p {STATE}/guests/box; echo {{}} >{STATE}/guests/box/settled.json")
+    node.run("qemu-img", "create", "-f", "qcow2", "/var/lib/libvirt/images/box.qcow2", "1G")
     node.run("richtfest", "watch-guests")
     assert "ntfy" not in monitor(node)  # one miss is no outage
     node.run("richtfest", "watch-guests")
@@ -242,6 +243,8 @@ def test_the_test_command_names_what_is_wrong(node):
     done = node.run("richtfest", "alerts", "test", check=False)
     assert done.returncode == 3 and "535" in done.stdout and "wrong secret" not in done.stdout
     node.configure(CHANNELS.replace("smtp://127.0.0.1", "smtp://localhost"))
+    assert "the stored password is for" in node.run("richtfest", "alerts", "test", check=False).stdout
+    node.run("richtfest", "alerts", "login", "email", input=PASSWORD)
     assert "certificate" in node.run("richtfest", "alerts", "test", check=False).stdout
 
 
