@@ -62,7 +62,7 @@ def test_a_user_of_the_group_gets_a_desktop(ts1, people, tmp_path):
     with rdp.Desktop(str(tmp_path), ts1.port(RDP), "anna", people["anna"]) as desktop:
         there = wait_for(lambda: {"xfce4-session", "xfce4-panel", "xfwm4", "xfdesktop"} <= programs(ts1, "anna"))
         assert there, (programs(ts1, "anna"), desktop.log(), desktop.screenshot("no-desktop.png"))
-        shown = wait_for(lambda: desktop.colours() > MANY_COLOURS, 60)
+        shown = wait_for(lambda: desktop.colours() > MANY_COLOURS and desktop.has_panels(), 60)
         assert shown, (desktop.colours(), desktop.log(), desktop.screenshot("no-desktop.png"))
         assert desktop.connected()
         assert "krbtgt/AD.MUSTERKUNDE.EXAMPLE" in as_anna(ts1, "klist")

@@ -113,6 +113,11 @@ class Desktop:
         """How many are on the screen: a login window has a handful, a desktop with its background hundreds."""
         return len(self._screen.picture().getcolors(1 << 24))
 
+    def has_panels(self):
+        """Whether Xfce has drawn its light panels at the top and at the bottom."""
+        picture = self._screen.picture().convert("L")
+        return all(picture.getpixel((SIZE[0] // 2, y)) > 200 for y in (3, SIZE[1] - 2))
+
     def screenshot(self, name):
         """A picture (PNG) in the folder; returns its path."""
         path = os.path.join(self._folder, name)

@@ -59,7 +59,7 @@ def status():
                                               ("backup-test", "Restore test", 55 * HOUR, "4 probes passed"))]
     return {
         "time": NOW, "healthy": True, "problems": [], "disks": disks, "old_disk": None, "encryption": None,
-        "node": {"id": "musterkunde-n1", "hostname": "n1.musterkunde.example", "version": "0.1.0",
+        "node": {"id": "musterkunde-n1", "hostname": "n1.musterkunde.example", "version": "0.4.0",
                  "uptime": 19.0 * 24 * HOUR, "addresses": "203.0.113.10"},
         "network": {"healthy": True, "problem": None, "warnings": []},
         "smart": [{"name": disk["name"], "passed": True, "temperature": 34, "power_on_hours": 9120} for disk in disks],
