@@ -256,7 +256,9 @@ static const char *supervise(struct rf_step_env *env, const struct job *job, pth
     double advanced = rf_now(), wanted = advanced;
     while (!joined_within_a_second(thread)) {
         virDomainJobInfo info;
-        if (virDomainGetJobInfo(job->domain, &info) == 0 && info.dataTotal && info.dataProcessed != sent) {
+        /* QEMU does not answer if the link fails while it connects a disk to the target. */
+        const bool answers = virDomainGetJobInfo(job->domain, &info) == 0;
+        if (answers && info.dataTotal && info.dataProcessed != sent) {
             sent = info.dataProcessed;
             advanced = rf_now();
             rf_step_progress(env, sent, sent + info.dataRemaining, "bytes");
@@ -266,7 +268,7 @@ static const char *supervise(struct rf_step_env *env, const struct job *job, pth
             reason = "cancelled";
         else if (phase.pace == RF_MIGRATION_TOO_BUSY)
             reason = too_busy;
-        else if (rf_now() - advanced > (sent ? STALL_SECONDS : SETUP_SECONDS))
+        else if (rf_now() - advanced > (sent || !answers ? STALL_SECONDS : SETUP_SECONDS))
             reason = "no data reaches the target; check the mesh between the nodes";
         if (reason)
             abort_job(job->domain, wanted);
