@@ -19,6 +19,7 @@ import pytest
 
 from richtfest_lab.errors import LabError
 from richtfest_lab.faults.degraded import LEVELS, removals, role
+from richtfest_lab.faults.sample import sample
 from richtfest_lab.inputs import profile
 from richtfest_lab.nodes import kept, small
 from richtfest_lab.suite import KEPT, LOGS
@@ -176,7 +177,7 @@ def test_what_is_left_boots(lab, long_table, built_iso, program, shipped_profile
     table = long_table(os.path.join(LOGS, "degraded-boots.jsonl"), COLUMNS)
     rows = [row for row in matrix(name) if row["firmware"] == firmware]
     table.expect(len(rows), "gone", level=name, firmware=firmware)
-    todo = [row for row in rows if not table.has(**row)]
+    todo = [row for row in sample(rows, name, firmware) if not table.has(**row)]
     if todo:
         with installed_level(name, lab, built_iso, program, shipped_profile) as level:
             wrong = show_all(lab, table, level, todo)

@@ -18,6 +18,7 @@ from richtfest_lab.benches.workbench import PROGRAM
 from richtfest_lab.errors import LabError, gist
 from richtfest_lab.faults.power import Fault
 from richtfest_lab.faults.powered import QEMU, SECONDS, UML, bench_at_power, install_whole, undisturbed
+from richtfest_lab.faults.sample import sample
 from richtfest_lab.suite import LOGS
 from richtfest_lab.vm.disks import checksum
 
@@ -185,7 +186,7 @@ def test_a_disk_breaks(lab, built_iso, long_table, kernel, shape, phase):
     """One fault that goes wrong does not keep the others from being shown."""
     table, wrong = long_table(os.path.join(LOGS, f"io-faults-{kernel}.jsonl"), COLUMNS, PROGRAM), []
     table.expect(len(FAULTS), "which", shape=shape, phase=phase)
-    for kind, what in FAULTS:
+    for kind, what in sample(FAULTS, kernel, shape, phase):
         row = {"shape": shape, "phase": phase, "which": f"{kind}, {what}"}
         if table.has(**row, failed=None) or len(wrong) == MANY:
             continue

@@ -7,6 +7,7 @@ import sys
 
 import pytest
 
+from richtfest_lab.faults.sample import sample
 from richtfest_lab.faults.table import Table
 
 pytestmark = pytest.mark.long
@@ -89,3 +90,16 @@ def test_a_test_that_passes_shows_its_table_too(tmp_path):
                          capture_output=True, text=True, check=True)
     assert "shown.jsonl: luks1  2.2\n" in run.stdout, run.stdout
     assert "\nstate  done in\nluks1  2.2\n" in run.stdout and "only for who looks" not in run.stdout, run.stdout
+
+
+def test_a_sample_follows_from_its_seed_and_keeps_the_order(monkeypatch):
+    rows = list(range(41))
+    monkeypatch.delenv("RF_SAMPLE", raising=False)
+    assert sample(rows, "raid1") == rows
+    monkeypatch.setenv("RF_SAMPLE", "4")
+    monkeypatch.setenv("RF_SAMPLE_SEED", "1")
+    first = sample(rows, "raid1")
+    assert len(set(first)) == 11 and first == sorted(first) == sample(rows, "raid1") != sample(rows, "raid5")
+    assert sample(["only"], "raid1") == ["only"] and sample([], "raid1") == []
+    monkeypatch.setenv("RF_SAMPLE_SEED", "2")
+    assert sample(rows, "raid1") != first

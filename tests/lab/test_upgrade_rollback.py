@@ -2,13 +2,12 @@
 """An encrypted machine of release f22f91fa, with a pool, users and backups, is upgraded, rolled back and upgraded
 again. Each version changes data and users, and finds what the other has left. Then the first backup is restored."""
 
-import time
-
 import pytest
 import yaml
 from test_upgrade import IDENTITY, TOP, backup_server, checksums, json_of, pause_scheduled_backups, program_checksum
 
 from richtfest_lab import host
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.network import httpd, rest_server
 from richtfest_lab.nodes import kept, small
@@ -22,6 +21,7 @@ pytestmark = pytest.mark.long
 RELEASE = TOP / "build/releases/f22f91fa/build"
 POOLS = {"dc1": "/var/lib/libvirt/images", "box": "/var/lib/libvirt/pools/bulk"}
 MARKS = "/var/lib/marks"
+SHOWN = "--property=ExecMainCode,ExecMainStatus"  # the code is 1 once the program has exited
 
 
 def profile_text(site, key, port):
@@ -41,11 +41,17 @@ def profile_text(site, key, port):
         "report": {"url": site.url("/report")}}, sort_keys=False)
 
 
+def pause_backups(node):
+    """A scheduled backup has failed if it came before `backup login`, or was interrupted here."""
+    pause_scheduled_backups(node)
+    node.sudo("systemctl reset-failed richtfest-backup.service", check=False)
+
+
 class Customer:
     """The node, and what its guests and its domain must contain."""
 
-    def __init__(self, lab, site, node):
-        self.lab, self.site, self.node = lab, site, node
+    def __init__(self, node):
+        self.node = node
         self.marks = {guest: "" for guest in POOLS}
         self.disabled = {}
         self.identity = checksums(node, IDENTITY)
@@ -79,14 +85,18 @@ class Customer:
         return {guest: json_of(self.node, f"backup list {guest}")[-1]["id"] for guest in POOLS}
 
     def reboot(self, root):
-        small.back_after(self.node, self.lab, self.site, lambda: self.richtfest("reboot", check=False),
-                         kept.RUN_SECONDS)
-        pause_scheduled_backups(self.node)
-        deadline = time.monotonic() + self.node.patience(300)
-        while (roots := json_of(self.node, "root list"))["on_trial"]:
-            assert time.monotonic() < deadline, roots
-            time.sleep(5)
-        assert roots["running"] == root, roots
+        """Until the new boot's run has succeeded, and the boot environment is confirmed."""
+        def last_run():
+            shown = self.node.ssh(f"cat /proc/sys/kernel/random/boot_id; systemctl show {SHOWN} richtfest-apply",
+                                  check=False).stdout
+            return boot not in shown and "ExecMainCode=1" in shown and shown
+
+        boot = self.node.boot_id()
+        self.richtfest("reboot", check=False)
+        assert "ExecMainStatus=0" in wait_for(last_run, "the run after the reboot", kept.RUN_SECONDS, pause=10)
+        pause_backups(self.node)
+        wait_for(lambda: not json_of(self.node, "root list")["on_trial"], "the confirmation", pause=5)
+        assert json_of(self.node, "root list")["running"] == root
 
     def check(self):
         assert {guest: self.read_marks(guest) for guest in POOLS} == self.marks
@@ -116,11 +126,11 @@ def customer(lab, built_iso, key, tpm):
                                  extra=tpm.arguments()))
         node = small.up_to_the_node(lab, machine, site, key, seconds=kept.RUN_SECONDS)
         node.share_connection()
-        pause_scheduled_backups(node)
+        pause_backups(node)
         node.sudo("richtfest backup login", input=rest_server.CREDENTIALS, timeout=600)
         node.sudo("richtfest state export", timeout=600)
         key.scp(machine.port(SSH), built_iso, "/var/tmp/richtfest.iso", timeout=kept.RUN_SECONDS)
-        yield Customer(lab, site, node)
+        yield Customer(node)
 
 
 def test_upgrade_rollback_upgrade_and_restore(customer):

@@ -13,6 +13,7 @@ import time
 from richtfest_lab.benches.installation import KILLED, difference, section
 from richtfest_lab.errors import LabError, gist
 from richtfest_lab.faults.powered import SECONDS
+from richtfest_lab.faults.sample import one_in, sample
 
 DURING = "during"  # no place that the program knows: whoever follows its events cuts the power
 # With the power gone, "before" a step is what "after" the one before it was, and "probed" has written nothing either.
@@ -61,7 +62,8 @@ class Kills:
         every = [point for point in in_turn(steps, PLACES[self.how]) if re.search(ONLY, point)]
         if not ONLY:
             self.table.expect(len(every), "point", shape=self.name, how=self.how)
-        return [point for point in every if not self.table.has(shape=self.name, how=self.how, point=point, failed=None)]
+        return [point for point in sample(every, self.name, self.how)
+                if not self.table.has(shape=self.name, how=self.how, point=point, failed=None)]
 
     def row(self, point, **more):
         """For the table."""
@@ -199,7 +201,7 @@ class Kills:
 
     def all_shown(self):
         """Nothing of it is done again."""
-        if not ONLY:
+        if not ONLY and one_in() == 1:
             self.table.add({"whole": True, "whole_shape": self.shape, "whole_how": self.how})
 
     def whole(self):
