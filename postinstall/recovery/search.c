@@ -61,6 +61,15 @@ static void search_pools(json_t *found, const struct rf_node_guest *guest, rf_ru
     }
 }
 
+/* Every member sees the kept disks in a shared pool. */
+static bool found_in_shared_pool(const json_t *found, const struct rf_node_guest *guest, const json_t *set)
+{
+    const json_t *own = rf_json_find(json_object_get(found, "candidates"), "id", rf_json_field(set, "id"));
+    rf_autofree char *name = rf_candidate_disk(set, 0) ? rf_pool_of_path(rf_candidate_disk(set, 0)) : NULL;
+    const struct rf_pool *pool = name ? rf_profile_pool(guest->node->profile, name) : NULL;
+    return pool && pool->shared && json_equal(json_object_get(own, "disks"), json_object_get(set, "disks"));
+}
+
 /* An earlier release answers with only the names and times of its kept images, and cannot be told to recover. */
 static void add_sets_of(json_t *found, const struct rf_node_guest *guest, const char *node, const json_t *answer)
 {
@@ -70,7 +79,8 @@ static void add_sets_of(json_t *found, const struct rf_node_guest *guest, const 
         json_t *set = json_array_get(sets, i);
         if (!json_object_get(answer, "sets"))
             json_object_set_new(set, "old_release", json_true());
-        add(found, json_incref(set), node);
+        if (!found_in_shared_pool(found, guest, set))
+            add(found, json_incref(set), node);
     }
 }
 
