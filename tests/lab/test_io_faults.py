@@ -149,6 +149,10 @@ def judge(bench, fault, code, said):
 def mend(bench, shape):
     """The picture of what the next run makes."""
     code, said = bench.install(text_of(shape), f"{LAST}:before", SECONDS)
+    if code == FAILED and shape == "single" and is_patchy(bench):  # md no longer reads a block that it could not write
+        assert PATCHY.search(said) and names_the_disk(bench, said) and not bench.marked(), said
+        bench.blank()
+        return install_whole(bench, shape)
     assert code == KILLED, said
     bench.scrub()
     if "(F)" in bench.run("cat /proc/mdstat")[1]:  # it has written down its own failure: named, and left to a person (docs/how-to/replace-a-disk.md)
