@@ -4,7 +4,7 @@ again. Each version changes data and users, and finds what the other has left. T
 
 import pytest
 import yaml
-from test_upgrade import IDENTITY, TOP, backup_server, checksums, json_of, pause_scheduled_backups, program_checksum
+from test_upgrade import IDENTITY, TOP, backup_server, checksums, json_of, program_checksum
 
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
@@ -42,9 +42,10 @@ def profile_text(site, key, port):
 
 
 def pause_backups(node):
-    """A scheduled backup has failed if it came before `backup login`, or was interrupted here."""
-    pause_scheduled_backups(node)
-    node.sudo("systemctl reset-failed richtfest-backup.service", check=False)
+    """Until the next boot. A job that has begun may finish, because an interrupted one makes the node unhealthy."""
+    node.sudo("systemctl stop richtfest-backup.timer")
+    wait_for(lambda: node.ssh("systemctl is-active richtfest-backup", check=False).stdout in ("inactive\n", "failed\n"),
+             "the end of the scheduled backup jobs", kept.RUN_SECONDS, pause=5)
 
 
 class Customer:
@@ -127,6 +128,7 @@ def customer(lab, built_iso, key, tpm):
         node = small.up_to_the_node(lab, machine, site, key, seconds=kept.RUN_SECONDS)
         node.share_connection()
         pause_backups(node)
+        node.sudo("systemctl reset-failed richtfest-backup.service", check=False)  # it may have run without a login
         node.sudo("richtfest backup login", input=rest_server.CREDENTIALS, timeout=600)
         node.sudo("richtfest state export", timeout=600)
         key.scp(machine.port(SSH), built_iso, "/var/tmp/richtfest.iso", timeout=kept.RUN_SECONDS)
