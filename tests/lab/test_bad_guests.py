@@ -139,7 +139,7 @@ def check_a_full_pool(node, head):
     assert code == 3 and set(failed) == {"disk/fat"}, failed
     assert re.search(r"the disk of fat: at least \S+ [MG]B is required, but pool \S+ has only \S+ \S+ free", failed["disk/fat"]), failed
     shown, code = health(node, {"good": True, "dc1": True, "fat": False})
-    assert code == 3 and "the disk of fat: it takes" in shown, shown
+    assert code == 3 and "the disk of fat: at least" in shown, shown
     assert node.sudo(f"find {IMAGES} -name '*.new'").stdout == ""
     node.sudo(f"rm {IMAGES}/filler")
 

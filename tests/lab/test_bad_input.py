@@ -78,7 +78,7 @@ def test_profiles_that_are_not_there_yet_wrong_or_too_much_for_the_machine(lab, 
     console.wait_for(r"FAILED.*404", AGAIN, failures=())
     site.pages[page] = "<!DOCTYPE html>\n<html><body>Please log in: {</body></html>\n"
     console.wait_for(r"profile\.yaml:\d+:\d+: error: ", AGAIN, failures=())
-    site.pages[page] = Oversize(300 << 10, announced=False)
+    site.pages[page] = Oversize(2 << 20, announced=False)
     console.wait_for(r"FAILED.*exceeds the limit", AGAIN, failures=())
 
     # Wrong, but its report address can be read: told there too, with the positions.

@@ -13,10 +13,11 @@ import time
 import pytest
 
 from richtfest_lab.benches.installation import KILLED, text_of
+from richtfest_lab.benches.network_bench import NetworkBench
 from richtfest_lab.benches.workbench import MEDIUM, PROGRAM, THIN_MEDIUM
 from richtfest_lab.errors import LabError
 from richtfest_lab.faults.dirty import BLANK, MIRROR, PRELUDE, STACK, STATES
-from richtfest_lab.faults.powered import UML, bench_with
+from richtfest_lab.faults.powered import UML
 from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.network.httpd import Server
@@ -98,8 +99,10 @@ def members(folder, sector):
 
 
 def bench_shell(lab, built_iso, site, sector):
-    """With its medium where the live system has it."""
-    bench = lab.take(bench_with(UML, built_iso, members(lab.folder, sector), lab.path("bench"), os.path.dirname(lab.folder)))
+    """With its medium where the live system has it, and with the NIC that the live system requires."""
+    spec = Spec(name="bench", firmware="bios", cores=1, memory=1536, disks=members(lab.folder, sector), iso=built_iso)
+    bench = lab.take(NetworkBench(spec, lab.path("bench"), os.path.dirname(lab.folder)))
+    bench.plug(0)
     bench.run(f"mkdir -p {MEDIUM} && mount --bind {THIN_MEDIUM} {MEDIUM}")
     return BenchShell(bench, site)
 
@@ -110,7 +113,7 @@ def shell_of(lab, built_iso, program, site, sector, **more):
     found = members(lab.folder, sector)
     firmware = "bios" if sector == 512 else "uefi"  # a BIOS starts no 4Kn disks, so they are refused there
     machine = lab.start(Spec(name=f"dirty-{sector}", firmware=firmware, cores=2, memory=small.MEMORY, disks=found, iso=iso.path, **more))
-    keyboard.choose_second(machine, b"a root shell", SHELL_SECONDS)
+    keyboard.choose_second(machine, b"Richtfest: root shell", SHELL_SECONDS)
     return Shell(machine, site)
 
 

@@ -216,7 +216,8 @@ def test_the_terminal_server_ends_desktops_and_refuses_cached_logins(domain):
         assert not ts.run("pgrep", "--runstates", "D,R,S", "--uid", "gabi", check=False).stdout
         assert not logs_in("gabi") and not logs_in("GABI@ad.test.example")
     revoke("gabi", False, ts)
-    assert logs_in("gabi") and ts.path("/home/gabi/kept").exists()
+    wait_for(lambda: logs_in("gabi"), "SSSD to go online, because the cached password is gone", 90, 5)
+    assert ts.path("/home/gabi/kept").exists()
 
 
 @pytest.mark.long

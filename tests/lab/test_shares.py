@@ -492,8 +492,9 @@ def test_an_exceeded_quota_blocks_no_rename_handover_or_larger_quota(domain, dis
 def test_versions_give_way_on_a_full_disk_and_say_so(disk):
     wait_for(lambda: not any(disk.path("/srv/disk2").glob(".quota-snapshots/*")), "the earlier quotas' snapshots", 30)
     disk.run("sh", "-ec", "btrfs subvolume sync /srv/disk2; btrfs filesystem sync /srv/disk2")
-    disk.run("sh", "-c", "cd /srv/disk2/shares/data; mkdir big; "
-             "while [ $(df --output=avail . | tail -1) -gt 80000 ] && fallocate -l 20M $(mktemp -p big); do :; done")
+    # One allocation, because df can lag behind a series of them.
+    disk.run("sh", "-ec", "cd /srv/disk2/shares/data; mkdir big; "
+             "fallocate -l $(($(df --output=avail . | tail -1) - 70000))K big/file; btrfs filesystem sync .")
     tick(disk)
     assert len(list(disk.path("/srv/disk2/versions/shares/data").iterdir())) == 1
     disk.run("btrfs", "subvolume", "snapshot", "-r", "/srv/disk2/shares/data",

@@ -91,7 +91,7 @@ def test_by_name_and_https_on_a_machine_with_a_wrong_clock(lab, built_iso, progr
 
 def look_around_in_the_shell(machine):
     """The menu's second entry: for who wants this machine's inventory, or a look; nothing is installed."""
-    keyboard.choose_second(machine, b"a root shell", FIRST_WORDS)
+    keyboard.choose_second(machine, b"Richtfest: root shell", FIRST_WORDS)
     said = keyboard.press(machine, "richtfest inventory | grep -c RF-D0; tty; echo all''said\r", b"allsaid", FIRST_WORDS)
     text = plain(said.decode("utf-8", "replace"))
     assert re.search(r"^1\n/dev/ttyS0$", text, re.MULTILINE), text

@@ -96,7 +96,7 @@ class Customer:
         self.richtfest("reboot", check=False)
         assert "ExecMainStatus=0" in wait_for(last_run, "the run after the reboot", kept.RUN_SECONDS, pause=10)
         pause_backups(self.node)
-        wait_for(lambda: not json_of(self.node, "root list")["on_trial"], "the confirmation", pause=5)
+        wait_for(lambda: not json_of(self.node, "root list")["on_trial"], "the confirmation", kept.RUN_SECONDS, 5)
         assert json_of(self.node, "root list")["running"] == root
 
     def check(self):
@@ -124,7 +124,7 @@ def customer(lab, built_iso, key, tpm):
         disks = [Disk(f"d{place}", size * GB, detect_zeroes=True) for place, size in enumerate((100, 100, 20, 20))]
         machine = lab.start(Spec(name="node", cores=host.nesting_cores(), memory=5120, disks=disks,
                                  iso=iso.profile_url(site.url(kept.PAGE)).path, forwards=forwards(SSH),
-                                 extra=tpm.arguments()))
+                                 slow_clock=True, extra=tpm.arguments()))
         node = small.up_to_the_node(lab, machine, site, key, seconds=kept.RUN_SECONDS)
         node.share_connection()
         pause_backups(node)

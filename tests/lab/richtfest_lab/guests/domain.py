@@ -112,6 +112,8 @@ class Domain(contextlib.ExitStack):
         ip("-n", self.dc.network, "link", "set", guest.name, "down")
         yield
         ip("-n", self.dc.network, "link", "set", guest.name, "up")
+        # The bridge and the neighbour tables follow the link with a delay.
+        wait_for(lambda: guest.run("bash", "-c", f"</dev/tcp/{DC}/636", check=False).returncode == 0, "the link")
 
     def hire(self, name):
         """Returns the password of a new user who may use the members."""
