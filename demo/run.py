@@ -262,7 +262,7 @@ def power_on():
     port = port or free_port()
     text, spec = publish_profile(key, port, keep)
     if not os.path.exists(SITE.path("medium.iso")):
-        medium = Iso(iso, SITE.path("medium.iso"), program, nesting=True)
+        medium = Iso(iso, SITE.path("medium.iso"), program)
         medium.profile_url(f"http://{httpd.GUEST_SEES}:{port}{PAGE}", "--allowed-signers", f"{key.path}.pub")
     spec.iso = SITE.path("medium.iso")
     prepare(spec, SITE.path("machine"))

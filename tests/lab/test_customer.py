@@ -11,6 +11,7 @@ import time
 
 import pytest
 
+from richtfest_lab import host
 from richtfest_lab.clients import browser, laptop, logins, rdp_laptop, web
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.clients.kerberos import Kerberos
@@ -27,12 +28,11 @@ pytestmark = pytest.mark.long
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 PROFILE = os.path.join(ROOT, "profiles", "musterkunde.yaml")
 MEMORY = int(os.environ.get("RF_LAB_MEMORY") or 24000)  # MiB; thin: the host gives what is touched
-CORES = int(os.environ.get("RF_LAB_CORES") or 6)
 HTTP, HTTPS, WIREGUARD = 80, 443, 51820
 HIDDEN = [88, 389, 445, 636, 3389, 8000]  # what guests offer each other and the VPN, and nobody else
 PARTY = "Richtfest GmbH"
 LARGE = 24 << 20  # bytes; more than PHP takes without being told
-HEALTHY_SECONDS = 5400  # a whole company on two emulated cores, one guest after the other
+HEALTHY_SECONDS = 5400  # a whole company on an emulated core, one guest after the other
 RECIPES = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server", "cloud": "nextcloud",
            "files": "file-server", "password": "password-portal"}
 
@@ -71,16 +71,17 @@ def install(lab, url_iso, site, key, program):
     """From power-on to the end of the node's first run, with every guest of the profile healthy."""
     iso, _, page = url_iso
     text = company(lab, key, site, lacks(program, iso))
-    for change in profile.shrink(text, cores=CORES, memory=MEMORY):
+    for change in profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY):
         print(f"the lab's machine is smaller: {change}")
     site.pages[page] = text.text
     site.start()
     spec = Spec(
-        name="n1", firmware="uefi", cores=CORES, memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso, balloon=True,
-        forwards=forwards(SSH, COCKPIT, HTTP, HTTPS, *HIDDEN), datagrams={WIREGUARD: free_port()},
+        name="n1", firmware="uefi", cores=host.nesting_cores(), memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso,
+        balloon=True, slow_clock=True, forwards=forwards(SSH, COCKPIT, HTTP, HTTPS, *HIDDEN),
+        datagrams={WIREGUARD: free_port()},
     )
     machine = lab.start(spec)
-    assert site.reports.wait_run_end(1, 600, lab.trouble)["state"] == "done"
+    assert site.reports.wait_run_end(1, 600 * spec.clock_factor, lab.trouble)["state"] == "done"
     machine.wait_reboot(1, 90)
     healthy_run(lab, machine, site.reports, 2, 1)
     return Node(machine, key).wait_ssh(120).learn(site.reports), names_in(text)
@@ -94,7 +95,7 @@ def healthy_run(lab, machine, reports, run, boots):
             return "the machine has reset itself\n" + machine.console.tail()
         return lab.trouble()
 
-    ended = reports.wait_run_end(run, HEALTHY_SECONDS, trouble)
+    ended = reports.wait_run_end(run, HEALTHY_SECONDS * machine.spec.clock_factor, trouble)
     assert ended["state"] == "done", ended
 
 
@@ -107,7 +108,7 @@ def names_in(text):
 
 def settled_status(node, seconds=600):
     """`richtfest status --json`, once it says healthy: two emulated cores serve the guests and all who ask them."""
-    deadline = time.monotonic() + seconds
+    deadline = time.monotonic() + node.patience(seconds)
     while True:
         status = node.status()
         if status["healthy"] or time.monotonic() > deadline:

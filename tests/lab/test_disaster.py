@@ -82,7 +82,7 @@ def test_the_iso_brings_the_customer_back(lab, built_iso, program, key, kinit, s
 
     with Server(free_port(), reports=Reports(lab.path("old.jsonl"))) as old:
         old.pages[kept.PAGE] = profile_for(old)
-        iso = Iso(built_iso, lab.path("node.iso"), program, nesting=True).profile_url(old.url(kept.PAGE))
+        iso = Iso(built_iso, lab.path("node.iso"), program).profile_url(old.url(kept.PAGE))
         node = install(lab, "old", iso, old, key)
         exported = back_up(node, profile_for(old) + backup)
         checksum, identity = drill.in_guest(node, f"cat {drill.MARK}.sum").split()[0], node.sudo(IDENTITY).stdout
@@ -124,7 +124,7 @@ def test_a_live_rebuild_survives_a_power_cut(lab, built_iso, program, key, shipp
     backup = f"backup: {{repository: '{repository}', prune: elsewhere, test: never, restore: live}}\n"
     with Server(free_port(), reports=Reports(lab.path("old.jsonl"))) as old:
         old.pages[kept.PAGE] = profile_for(old)
-        iso = Iso(built_iso, lab.path("node.iso"), program, nesting=True).profile_url(old.url(kept.PAGE))
+        iso = Iso(built_iso, lab.path("node.iso"), program).profile_url(old.url(kept.PAGE))
         node = install(lab, "old", iso, old, key)
         drill.put_mark(node)
         node.sudo(f"tee {drill.PROFILE}", input=profile_for(old) + backup)

@@ -9,6 +9,7 @@ import re
 import pytest
 
 from richtfest_lab.clients.kerberos import Kerberos
+from richtfest_lab import host
 from richtfest_lab.inputs import profile
 from richtfest_lab.network.wire import Wire
 from richtfest_lab.nodes.node import COCKPIT, SSH, Node, says_nothing
@@ -18,26 +19,25 @@ from richtfest_lab.vm.disks import Disk
 from richtfest_lab.vm.machine import Spec, forwards
 
 MEMORY = int(os.environ.get("RF_LAB_MEMORY") or 24000)  # MiB; thin: the host gives what is touched
-CORES = int(os.environ.get("RF_LAB_CORES") or 6)
 
 
 def install(lab, url_iso, site, key, shipped_profile):
     """From power-on to the end of the node's first run."""
     text = profile.for_lab(shipped_profile, key, site.url("/report"))
-    for change in profile.shrink(text, cores=CORES, memory=MEMORY):
+    for change in profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY):
         print(f"the lab's machine is smaller: {change}")
     iso, _, page = url_iso
     site.pages[page] = text.text
     site.start()
     spec = Spec(
-        name="n1", firmware="uefi", cores=CORES, memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso,
-        forwards=forwards(SSH, COCKPIT, GREETER), balloon=True, wire=True,
+        name="n1", firmware="uefi", cores=host.nesting_cores(), memory=MEMORY, disks=[Disk("d0"), Disk("d1")],
+        iso=iso, forwards=forwards(SSH, COCKPIT, GREETER), balloon=True, wire=True, slow_clock=True,
     )
     machine = lab.start(spec)
-    installed = site.reports.wait_run_end(1, 480, lab.trouble)
+    installed = site.reports.wait_run_end(1, 480 * spec.clock_factor, lab.trouble)
     assert installed["state"] == "done"
     machine.wait_reboot(1, 90)
-    site.reports.wait_run_end(2, 1500, lab.trouble)
+    site.reports.wait_run_end(2, 1500 * spec.clock_factor, lab.trouble)
     return Node(machine, key).wait_ssh(60).learn(site.reports), text.get("guests.0.settings.realm")
 
 
@@ -180,7 +180,7 @@ def check_again(node, lab, reports):
     before, boot = picture(node), node.boot_id()
     node.sudo("systemctl reboot", check=False)
     node.machine.wait_reboot(2, 120)
-    reports.wait_run_end(3, 900, lab.trouble)
+    reports.wait_run_end(3, node.patience(900), lab.trouble)
     node.wait_ssh(60)
     assert node.boot_id() != boot
     assert picture(node) == before

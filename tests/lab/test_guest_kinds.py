@@ -18,7 +18,8 @@ from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.iso import extract
 from richtfest_lab.network.httpd import GUEST_SEES
 from richtfest_lab.network.office import Office
-from richtfest_lab.nodes.node import SSH, Node
+from richtfest_lab.nodes import small
+from richtfest_lab.nodes.node import SSH
 from richtfest_lab.vm.command_line import nic_mac
 from richtfest_lab.vm.disks import Disk
 from richtfest_lab.vm.machine import Spec, forwards, free_port
@@ -27,7 +28,7 @@ from test_bad_guests import RUN_SECONDS, apply, health, put_profile
 
 pytestmark = pytest.mark.long
 
-MEMORY, CORES = 8192, 4
+MEMORY = 8192  # MiB
 CARD = "52:54:00:77:00:02"
 RECIPES, BASE = "/usr/share/richtfest/recipes", "/var/lib/libvirt/images/base"
 ROUTER, PBX = "10.0.2.2", "10.0.2.50"
@@ -66,7 +67,7 @@ def cloud_image(tmp_path_factory, built_iso):
 def text_of(shipped_profile, key, site):
     """The sample customer's node with bridges, and without guests."""
     text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
-    profile.shrink(text, cores=CORES, memory=MEMORY)
+    profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY)
     text.remove("network")
     return text.text.rstrip() + "\n" + NETWORK + "guests:\n"
 
@@ -82,13 +83,9 @@ def install(lab, url_iso, site, key, head, guests, office):
     iso, _, page = url_iso
     site.pages[page] = head + guests
     site.start()
-    spec = Spec(name="n1", cores=CORES, memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso, forwards=forwards(SSH), balloon=True,
-                extra=office.arguments())
-    machine = lab.start(spec)
-    assert site.reports.wait_run_end(1, 600, lab.trouble)["state"] == "done"
-    machine.wait_reboot(1, 90)
-    assert site.reports.wait_run_end(2, RUN_SECONDS, lab.trouble)["state"] == "done"
-    return Node(machine, key).wait_ssh(120).learn(site.reports)
+    spec = Spec(name="n1", cores=host.nesting_cores(), memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso,
+                forwards=forwards(SSH), balloon=True, slow_clock=True, extra=office.arguments())
+    return small.up_to_the_node(lab, lab.start(spec), site, key, seconds=RUN_SECONDS)
 
 
 def check_uplink_bridge(node):

@@ -9,8 +9,10 @@ import time
 import pytest
 
 from richtfest_lab.errors import LabError
+from richtfest_lab import host
 from richtfest_lab.inputs import profile
-from richtfest_lab.nodes.node import SSH, Node
+from richtfest_lab.nodes import small
+from richtfest_lab.nodes.node import SSH
 from richtfest_lab.vm.disks import Disk
 from richtfest_lab.vm.machine import Spec, forwards
 
@@ -31,16 +33,13 @@ def install(lab, url_iso, site, key, shipped_profile):
     """A node with two guests, which are healthy; and the beginning of its profile."""
     iso, _, page = url_iso
     text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
-    profile.shrink(text, cores=2, memory=MEMORY)
+    profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY)
     head = text.text.rstrip() + "\nguests:\n"
     site.pages[page] = head + A + B
     site.start()
-    spec = Spec(name="n1", cores=4, memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso, forwards=forwards(SSH), balloon=True)
-    machine = lab.start(spec)
-    assert site.reports.wait_run_end(1, 600, lab.trouble)["state"] == "done"
-    machine.wait_reboot(1, 90)
-    assert site.reports.wait_run_end(2, RUN_SECONDS, lab.trouble)["state"] == "done"
-    return Node(machine, key).wait_ssh(120).learn(site.reports), head
+    spec = Spec(name="n1", cores=host.nesting_cores(), memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso,
+                forwards=forwards(SSH), balloon=True, slow_clock=True)
+    return small.up_to_the_node(lab, lab.start(spec), site, key, seconds=RUN_SECONDS), head
 
 
 def apply(node, text, code=0):

@@ -42,7 +42,7 @@ def publish_iso(outer, site, built_iso, program):
     """Returns the guest's settings."""
     profile = outer.folder / "inner.yaml"
     profile.write_text(INNER.format(key=outer.key.public, report=site.url("/report", PROVIDER)))
-    iso = Iso(built_iso, outer.folder / "inner.iso", program, nesting=True).profile(str(profile))
+    iso = Iso(built_iso, outer.folder / "inner.iso", program).profile(str(profile))
     site.pages["/inner.iso"] = content = pathlib.Path(iso.path).read_bytes()
     return {"url": site.url("/inner.iso", PROVIDER), "sha256": hashlib.sha256(content).hexdigest()}
 

@@ -55,7 +55,7 @@ def install(lab, built_iso, program, site, key, shipped_profile):
         text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
         profile.shrink(text, cores=host.nesting_cores(), memory=drill.MEMORY)
         site.pages[kept.PAGE] = f"{text.text.rstrip()}\n{guests}"
-        iso = Iso(built_iso, lab.path("node.iso"), program, nesting=True).profile_url(site.url(kept.PAGE))
+        iso = Iso(built_iso, lab.path("node.iso"), program).profile_url(site.url(kept.PAGE))
         spec = dataclasses.replace(small.spec(iso.path), cores=host.nesting_cores(), memory=drill.MEMORY,
                                    slow_clock=slow_clock)
         node = small.up_to_the_node(lab, lab.start(spec), site, key, seconds=FIRST_RUN_SECONDS)

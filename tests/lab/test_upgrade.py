@@ -104,7 +104,7 @@ def released(cached_node):
 
 
 def start_with_new_iso(lab, old, site, built_iso, program):
-    iso = Iso(built_iso, lab.path("new.iso"), program, nesting=True).profile_url(site.url(kept.PAGE))
+    iso = Iso(built_iso, lab.path("new.iso"), program).profile_url(site.url(kept.PAGE))
     node = old.start(lab, site, old.spec(old.overlays(lab.folder), iso=iso.path))
     assert not site.reports.find(step="medium"), "the new ISO must boot the installed node, not the installer"
     return node
@@ -149,7 +149,7 @@ def test_exports_are_imported_on_a_new_node(lab, released, built_iso, program):
     text = profile.Profile(site.pages[kept.PAGE]).set("node.restore", {"url": site.url("/state"), "sha256": sha256})
     with_guests = text.text
     site.pages.update({kept.PAGE: text.remove("guests").text, "/state": state})
-    iso = Iso(built_iso, lab.path("new.iso"), program, nesting=True)
+    iso = Iso(built_iso, lab.path("new.iso"), program)
     iso.profile_url(site.url(kept.PAGE), "--state-key", state_key)
     disks = [Disk("n0", **drill.NEW), Disk("n1", **drill.NEW), overlay(export_disk(old.folder), lab.folder)]
 

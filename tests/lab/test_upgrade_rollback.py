@@ -120,7 +120,7 @@ def customer(lab, built_iso, key, tpm):
     with httpd.Server(free_port(), reports=Reports(lab.path("events.jsonl"))) as site, \
             backup_server(lab.path("restic"), port):
         site.pages[kept.PAGE] = profile_text(site, key, port)
-        iso = Iso(RELEASE / "richtfest.iso", lab.path("release.iso"), RELEASE / "richtfest", nesting=True)
+        iso = Iso(RELEASE / "richtfest.iso", lab.path("release.iso"), RELEASE / "richtfest")
         disks = [Disk(f"d{place}", size * GB, detect_zeroes=True) for place, size in enumerate((100, 100, 20, 20))]
         machine = lab.start(Spec(name="node", cores=host.nesting_cores(), memory=5120, disks=disks,
                                  iso=iso.profile_url(site.url(kept.PAGE)).path, forwards=forwards(SSH),

@@ -18,16 +18,14 @@ SQUASHFS_VERSION = 28  # offset of the version (two le16: 4, 0)
 
 # Not to test whether the timer's interrupts arrive in time: on a busy host they do not, and where interrupts are remapped (host.X2APIC) the kernel
 # then gives up. KVM's guests skip that test by themselves. And not to wait busily for guests that have nothing to do.
-EMULATED = "no_timer_check kvm.halt_poll_ns=0"
-# For a node with nested guests. An emulator does not speculate, and mitigations cost it a third of the kernel's speed.
+# An emulator does not speculate, and mitigations cost it a third of the kernel's speed.
 # On a busy host the kernel would also drop the TSC for a timer that is far slower to emulate.
-NESTING = "mitigations=off tsc=reliable"
+EMULATED = "no_timer_check kvm.halt_poll_ns=0 mitigations=off tsc=reliable"
 
 
-def emulated(nesting=False):
+def emulated():
     """What an emulated machine's kernel must be told."""
-    words = f"{EMULATED} {NESTING}" if nesting else EMULATED
-    return ("--kernel-arguments", words) if host.accelerator().name == "tcg" else ()
+    return ("--kernel-arguments", EMULATED) if host.accelerator().name == "tcg" else ()
 
 
 def extract(iso, path, folder):
@@ -44,8 +42,7 @@ def extract(iso, path, folder):
 class Iso:
     """A copy of the ISO that may be changed."""
 
-    def __init__(self, source, target, program, nesting=False):
-        self._nesting = nesting
+    def __init__(self, source, target, program):
         self.path = os.path.abspath(target)
         self._program = os.path.abspath(program)
         copy_sparse(source, self.path)
@@ -60,15 +57,15 @@ class Iso:
 
     def profile_url(self, url, *more):
         """The machine is to fetch its profile there."""
-        return self.customize("--profile-url", url, *more, *emulated(self._nesting))
+        return self.customize("--profile-url", url, *more, *emulated())
 
     def profile(self, path, *more):
         """The profile travels inside."""
-        return self.customize("--profile", path, *more, *emulated(self._nesting))
+        return self.customize("--profile", path, *more, *emulated())
 
     def no_profile(self):
         """As it left the builder."""
-        return self.customize("--reset", *emulated(self._nesting))
+        return self.customize("--reset", *emulated())
 
     def damage_squashfs(self, part=0.9, length=64):
         """Flips bytes in the payload that is written to disk. At nine tenths lies /usr/share: nothing that the live

@@ -148,7 +148,7 @@ class Cluster:
         if ticket:
             (folder / "ticket").write_text(ticket)
             options += ["--ticket", str(folder / "ticket")]
-        iso = Iso(self.iso, folder / "node.iso", self.program, nesting=True).profile_url(site.url(PAGE), *options)
+        iso = Iso(self.iso, folder / "node.iso", self.program).profile_url(site.url(PAGE), *options)
         machine = Machine(self._spec(node_id, iso.path), folder)
         self._stack.callback(machine.stop)
         self.members[node_id] = Member(node_id, machine.start(), self.key, site)

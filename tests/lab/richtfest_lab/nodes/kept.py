@@ -70,7 +70,7 @@ class Kept:
         key = Key(self.folder)
         with Server(free_port(), reports=Reports(self.path("events.jsonl"))) as site:
             site.pages[PAGE] = profile_text(key, site.url("/report"))
-            Iso(built_iso, self.iso, program, nesting=self.slow_clock).profile_url(site.url(PAGE))
+            Iso(built_iso, self.iso, program).profile_url(site.url(PAGE))
             # An array with parity is zeroed, and for those zeros a raw file would take room: all of each disk.
             written = [overlay(disk.create(self.folder), self.folder) for disk in self.disks()]
             machine = lab.start(self.spec(written, "installed", iso=self.iso))

@@ -55,7 +55,7 @@ class ZfsSite(contextlib.ExitStack):
 
     def install(self, iso, program, tpm):
         self.web.pages[kept.PAGE] = yaml.safe_dump(self.profile, sort_keys=False)
-        medium = Iso(iso, self.lab.path("node.iso"), program, nesting=True).profile_url(self.web.url(kept.PAGE))
+        medium = Iso(iso, self.lab.path("node.iso"), program).profile_url(self.web.url(kept.PAGE))
         spec = dataclasses.replace(small.spec(medium.path), cores=1, memory=3072, extra=tpm.arguments(),
                                    disks=[Disk("d0"), *(Disk(name, 4 * GB) for name in ("p0", "p1", "backup"))])
         self.node = ZfsNode(small.up_to_the_node(self.lab, self.lab.start(spec), self.web, self.key))
