@@ -117,11 +117,12 @@ def cut_the_power(site):
 
 
 def reinstall(site):
-    """The node loses all records and links, as with new system disks. Returns the pattern and the disks' paths."""
+    """The node loses domain, records and links, as with new system disks. Returns the pattern and the paths."""
     node = site.node
     pattern = node.write()
     paths = node.sh(f"cd {BULK}; realpath {' '.join(FILES)}").split()
-    node.sh(f"virsh destroy box; rm -f {BULK}/box.before-*; umount {BULK_MOUNT}\n"
+    node.sh("virsh destroy box; virsh undefine box --snapshots-metadata --checkpoints-metadata\n"
+            f"rm -f {BULK}/box.before-*; umount {BULK_MOUNT}\n"
             f"rm -rf {STATE}/pools {STATE}/locations {POOL}/pools")
     if site.server:
         assert "--adopt" in node.richtfest("pool start bulk", 3)

@@ -93,6 +93,7 @@ def check_apply_survives_the_session(node, page):
     node.virsh("destroy", "box")
     lock = node.spawn("flock", "/run/richtfest/lock", "sh", "-c", "echo held; read -r _")
     assert lock.stdout.readline() == "held\n"
+    page.click("I have read the warnings")
     page.click("Apply")
     page.expect("dialog", "waiting")
     assert [error for error in page.errors() if "/richtfest/" in error] == []

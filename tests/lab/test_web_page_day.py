@@ -181,6 +181,7 @@ def test_hardware_ports_and_backups_are_edited(opened):
 def test_public_ports_are_edited_and_listed(opened):
     node, page = opened
     sftp = "{port: tcp/2222, to: 22, from: [198.51.100.7]}"
+    page.click("Guests")
     page.click("box")
     page.open("Edit")
     page.fill({"public.ports": f"tcp/25, {sftp}", "public.dns_name": "box.test.example"})
