@@ -17,13 +17,19 @@
 
 enum { EXIT_NO_REPOSITORY = 10, EXIT_PASSWORD = 12, EXIT_NOT_STARTED = 127 };
 enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60, SPARE_THREADS = 3 };
+enum { MESSAGE_BYTES = 500, SSH_SECONDS = 40 };
 
 #define RETRYING "retrying after"
+#define SSH_OPTIONS "--option=sftp.args="
+#define NO_SESSION "unable to start the sftp session"
+#define SSH_MESSAGE "subprocess ssh: "
 #define DAMAGED                                                                                                        \
     "the repository is damaged; use another backup, and see " RF_DOCS "/how-to/backup.md#repair-a-repository"
 #define FULL "the repository is full; free space there or remove old backups"
 #define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
-#define SFTP "cannot log in by SFTP; check the server, and the key that 'richtfest backup login' prints"
+#define SFTP                                                                                                           \
+    "cannot log in by SFTP; add the key that 'richtfest backup login' prints to the account's authorized_keys, "       \
+    "check the server, and try again"
 #define HOST_KEY                                                                                                       \
     "the SFTP server's host key has changed, so it may be another machine, and nothing was sent to it; see " RF_DOCS   \
     "/how-to/backup.md#a-changed-host-key"
@@ -64,7 +70,7 @@ static const struct {
     {"(403)", "the server forbids this; if it is append-only, set `backup.prune: elsewhere`"},
     {"dial tcp", UNREACHABLE},
     {"ssh: connect to", UNREACHABLE},
-    {"unable to start the sftp session", SFTP}, /* restic may exit before it has relayed ssh's reason */
+    {NO_SESSION, SFTP},
     {"ciphertext verification failed", DAMAGED},
     {"repository contains errors", DAMAGED},
     {"not found in repository", DAMAGED},
@@ -166,8 +172,8 @@ static rf_restic *prepare(const rf_profile *profile, bool copy, const char *keys
         add(&restic->argv, rf_strdup("--no-lock"));
     add(&restic->argv, cache ? rf_format("--cache-dir=%s", cache) : rf_strdup("--no-cache"));
     add(&restic->argv,
-        rf_format("--option=sftp.args=-i %s/ssh_key -o UserKnownHostsFile=%s/known_hosts -o BatchMode=yes "
-                  "-o StrictHostKeyChecking=accept-new -o ConnectTimeout=30 -o ServerAliveInterval=60",
+        rf_format(SSH_OPTIONS "-i %s/ssh_key -o UserKnownHostsFile=%s/known_hosts -o BatchMode=yes "
+                              "-o StrictHostKeyChecking=accept-new -o ConnectTimeout=30 -o ServerAliveInterval=60",
                   keys, keys));
     return restic;
 }
@@ -260,7 +266,7 @@ static char *message_at(const char *log, const char *at)
     rf_autojson json_t *object = json_loads(line, 0, NULL);
     const char *message = rf_json_string(object, "message");
     rf_autofree char *flat = rf_replace(message ? message : line, "\n", " ");
-    return rf_probe_last_line(flat);
+    return rf_probe_last_line_within(flat, MESSAGE_BYTES);
 }
 
 bool rf_restic_struggles(const struct rf_child *child)
@@ -272,9 +278,41 @@ bool rf_restic_struggles(const struct rf_child *child)
     return count >= OPEN_RETRIES;
 }
 
-int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_error **err)
+/* What ssh says when it connects to an SFTP repository as restic does. */
+static char *ssh_messages(const rf_restic *restic)
+{
+    RF_CLEANUP(list_clear) struct list argv = {0};
+    add(&argv, rf_strdup("ssh"));
+    for (char **word = restic->argv.items; *word; word++) {
+        rf_autofree char *options = rf_starts_with(*word, SSH_OPTIONS) ? rf_strdup(*word + strlen(SSH_OPTIONS)) : NULL;
+        for (char *rest = options; rest;)
+            add(&argv, rf_strdup(strsep(&rest, " ")));
+    }
+    const bool url = rf_starts_with(restic->repository, "sftp://");
+    const char *server = restic->repository + strlen(url ? "sftp://" : "sftp:");
+    rf_autofree char *target = rf_format("%s%.*s", url ? "ssh://" : "", (int)strcspn(server, url ? "/" : ":"), server);
+    for (const char *const *word = RF_ARGV("-s", "--", target, "sftp"); *word; word++)
+        add(&argv, rf_strdup(*word));
+    rf_autochild struct rf_child ssh = {0};
+    if (rf_child_start(&(struct rf_child_command){.argv = (const char *const *)argv.items}, &ssh, NULL) < 0)
+        return rf_strdup("");
+    rf_child_wait(&ssh, SSH_SECONDS * 1000);
+    return rf_child_text(ssh.log);
+}
+
+/* restic may exit before it has relayed ssh's reason, without which a changed host key looks like a missing key. */
+static char *log_of(const rf_restic *restic, const struct rf_child *child)
 {
     rf_autofree char *log = rf_child_text(child->log);
+    const bool lost =
+        rf_starts_with(restic->repository, "sftp:") && strstr(log, NO_SESSION) && !strstr(log, SSH_MESSAGE);
+    rf_autofree char *reason = lost ? ssh_messages(restic) : NULL;
+    return rf_format("%s%s", reason ?: "", log);
+}
+
+int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_error **err)
+{
+    rf_autofree char *log = log_of(restic, child);
     const char *cause = NULL, *at = NULL;
     if (child->status == EXIT_PASSWORD && restic->copy)
         cause = "wrong repository password; the copy must have that of the first repository, see " RF_DOCS

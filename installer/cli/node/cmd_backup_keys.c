@@ -23,7 +23,7 @@ static char *read_input(rf_error **err)
 {
     rf_autosecret char *text = rf_alloc(INPUT_MAX + 1);
     if (isatty(STDIN_FILENO))
-        fputs("Enter NAME=VALUE lines, if any, and end with Ctrl-D.\n", stderr);
+        fputs("Enter the credentials as NAME=VALUE lines, and end with Ctrl-D. SFTP and paths need none.\n", stderr);
     const size_t size = fread(text, 1, INPUT_MAX, stdin);
     if (size < INPUT_MAX && strlen(text) == size)
         return RF_STEAL(text);
@@ -126,7 +126,7 @@ static int log_in(struct rf_call *call, rf_error **err)
         return -1;
     rf_autofree char *public = rf_backup_keys_path(model, "ssh_key.pub"), *ssh_key = rf_read_line(public);
     if (ssh_key)
-        fprintf(stderr, "The SFTP account must accept this key:\n%s\n", ssh_key);
+        fprintf(stderr, "This node logs in to the SFTP account with this key:\n%s\n", ssh_key);
     if (json_object_size(given) && store_input(rf_call_runner(call), model, given, input, err) < 0)
         return -1;
     rf_autofree char *keys = rf_backup_keys_path(model, "");
