@@ -141,8 +141,10 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
         return;
     step = rf_plan_add(plan, &rf_step_ca, model, RF_PHASE_NODE, "ca", "Create the node's certificate authority");
     step->done = rf_json_true(facts, "ca");
-    step = rf_plan_add(plan, &rf_step_network, model, RF_PHASE_NODE, "network/" RF_NETWORK_NAME,
-                       "Create the guest network %s", model->profile->network.guests.subnet);
+    const bool outdated = rf_json_string(json_object_get(facts, "network"), "xml") && !network_done(model, facts);
+    step =
+        rf_plan_add(plan, &rf_step_network, model, RF_PHASE_NODE, "network/" RF_NETWORK_NAME, "%s the guest network %s",
+                    outdated ? "Update" : "Create", model->profile->network.guests.subnet);
     step->done = network_done(model, facts);
     add_isolation(model, files, plan);
     step = rf_plan_add(plan, &rf_step_pool, model, RF_PHASE_NODE, "pool/" RF_POOL_NAME,

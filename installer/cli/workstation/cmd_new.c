@@ -314,7 +314,8 @@ static int write_profile(const struct interview *self, const char *file, rf_erro
     }
     if (check_absent(path, err) < 0 || rf_write_file(path, self->text, strlen(self->text), 0644, err) < 0)
         return -1;
-    printf("Wrote %s. Review it, then put it into an ISO:\n  richtfest image customize --profile %s richtfest.iso\n",
+    printf("Wrote %s. Review it, then put it into an ISO:\n  richtfest image customize --profile %s "
+           "--output customer.iso richtfest.iso\n",
            path, path);
     return 0;
 }

@@ -92,7 +92,7 @@ static char *main_page(void)
                      "Richtfest turns a server into a KVM/libvirt node with software RAID and running guests.\n"
                      "A profile describes the node, and an ISO installs it unattended:\n");
     put_help(&page, "  richtfest new customer.yaml\n  sudo richtfest image build\n"
-                    "  sudo richtfest image customize --profile customer.yaml richtfest.iso\n");
+                    "  richtfest image customize --profile customer.yaml --output customer.iso richtfest.iso\n");
     rf_append(&page, ".SH COMMANDS\n");
     for (size_t i = 0; rf_command_at(i); i++) {
         const struct rf_subcommand *command = rf_command_at(i);

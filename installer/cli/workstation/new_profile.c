@@ -408,7 +408,9 @@ static int put_guests(char **text, const struct rf_new_answers *answers, rf_erro
     if (parse_guests(list, &guests, err) < 0)
         return -1;
     const char *domain = domain_of(answers->hostname);
-    rf_append(text, "\n# The virtual machines. `richtfest recipe list` shows the recipes.\n%s",
+    rf_append(text,
+              "\n# The virtual machines. `richtfest recipe list` shows the recipes.\n"
+              "# To change a guest's size, add keys such as `cores: 1`, `memory: 1 GiB` and `disk: 20 GB`.\n%s",
               guests.count ? "guests:\n" : "# guests:\n#   - name: vm1\n#     recipe: debian\n");
     for (unsigned i = 0, bridged = 0; i < guests.count; i++) {
         put_guest(text, &guests.items[i], guests.controller, domain);
