@@ -27,6 +27,7 @@
 #include "postinstall/guest/untold.h"
 #include "postinstall/ha/steps.h"
 #include "postinstall/health/health.h"
+#include "postinstall/health/probe_record.h"
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
@@ -138,8 +139,9 @@ static bool stays_off(const struct rf_node_guest *guest, const json_t *facts)
 
 bool rf_guest_skipped(const struct rf_node_guest *guest, const json_t *facts)
 {
-    if (!rf_json_true(json_object_get(facts, "skip_unhealthy"), guest->asked->name) ||
-        !rf_record_exists(rf_guest_record(guest, RF_REC_OUTAGE)) || stays_off(guest, facts))
+    if (!rf_json_true(json_object_get(facts, "skip_unhealthy"), guest->asked->name) || stays_off(guest, facts))
+        return false;
+    if (!rf_record_exists(rf_guest_record(guest, RF_REC_OUTAGE)) && !rf_probe_failing(guest))
         return false;
     const struct guest_view view = view_of(guest, facts);
     return view.settled && view.running && view.disk && !rf_restored_pending(guest) && !rf_revocations_pending(guest) &&

@@ -161,12 +161,17 @@ char *rf_health_text(const json_t *report)
     char *text = rf_strdup("");
     size_t index;
     json_t *problem;
+    bool guest_fails = false;
     json_array_foreach(json_object_get(report, "problems"), index, problem)
     {
+        guest_fails |= rf_json_is(problem, "check", "watch/*");
         rf_append(&text, "%s  %-8s %-24s %s\n", index ? "" : "\nProblems:\n",
                   rf_json_true(problem, "fails") ? "error" : "warning", rf_json_string(problem, "key"),
                   rf_json_string(problem, "message"));
     }
+    if (guest_fails)
+        rf_append(&text, "\nA guest that has just started needs a few minutes. If one stays broken, run "
+                         "'sudo richtfest guest recover GUEST'.\n");
     if (unhealthy)
         rf_append(&text, "\nNOT healthy: %s; see above.\n", unhealthy);
     else if (!rf_json_true(report, "healthy"))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/jobs/recover_context.h"
 
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/run/node_lock.h"
@@ -26,10 +27,12 @@ int rf_recovery_reopen(struct rf_recovery *recovery, rf_error **err)
     if (!recovery->guest && rf_cluster_member(recovery->node.model->cluster, recovery->name))
         return rf_fail(err, RF_BAD_MACHINE, "%s is a node; 'richtfest guest recover --from %s' recovers its guests",
                        recovery->name, recovery->name);
-    return recovery->guest
-               ? 0
-               : rf_fail(err, RF_BAD_MACHINE, "the profile has no guest '%s'; 'richtfest guest list' lists the guests",
-                         recovery->name);
+    if (recovery->guest)
+        return 0;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "the profile has no guest '%s'; 'richtfest guest list' lists the guests; if it was removed or "
+                   "deleted, add it again first, see " RF_DOCS "/how-to/restore.md#a-guest-was-deleted",
+                   recovery->name);
 }
 
 int rf_recovery_lock(struct rf_lock *ret_lock, rf_error **err)

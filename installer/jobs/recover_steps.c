@@ -14,6 +14,7 @@
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/guest/damage.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/identity.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/claim.h"
@@ -32,7 +33,9 @@
 #include "postinstall/recovery/candidate.h"
 #include "postinstall/replication/stages.h"
 
-enum { CHECK_SECONDS = 300, REMOTE_SECONDS = 24 * 3600 };
+#include <string.h>
+
+enum { CHECK_SECONDS = 300, REMOTE_SECONDS = 24 * 3600, SHUTDOWN_SECONDS = 300, REPLACED_SHUTDOWN_SECONDS = 30 };
 
 /* How the chosen data becomes the guest's disks. */
 enum way { BY_START, BY_FAILOVER, BY_RESTORE, BY_ADOPTION, BY_MEMBER };
@@ -86,17 +89,23 @@ static int confirm(struct rf_recovery *recovery, rf_error **err)
     return rf_cluster_confirm(recovery->node.model->root, err);
 }
 
+/* A clean shutdown matters less for disks that are replaced, and a ruined system often ignores the power button. */
+static unsigned shutdown_seconds(const json_t *choice)
+{
+    return rf_candidate_kind(candidate_of(choice)) == RF_DATA_PRESENT ? SHUTDOWN_SECONDS : REPLACED_SHUTDOWN_SECONDS;
+}
+
 static char *power_off_text(const struct rf_node_guest *guest, const json_t *choice)
 {
-    (void)choice;
     if (!rf_guest_is_local(guest) || !rf_domain_process(guest->asked->name))
         return NULL;
-    return rf_format("Shut %s down, and cut its power if it hangs", guest->asked->name);
+    return rf_format("Shut %s down, and cut its power after at most %u s", guest->asked->name,
+                     shutdown_seconds(choice));
 }
 
 static int power_off(struct rf_recovery *recovery, rf_error **err)
 {
-    return rf_guest_force_off(recovery->env, recovery->guest, err);
+    return rf_guest_force_off(recovery->env, recovery->guest, shutdown_seconds(recovery->choice), err);
 }
 
 static bool has_any_disk(const struct rf_node_guest *guest)
@@ -110,10 +119,11 @@ static bool has_any_disk(const struct rf_node_guest *guest)
 
 static void note_kept(struct rf_step_env *env, const char *kept)
 {
+    struct rf_image_name image;
+    const bool named = kept && rf_image_name_parse(kept, &image) && image.kept;
     if (kept)
-        rf_step_note(
-            env, "the previous disks are kept as %s; 'richtfest guest delete GUEST --kept before-TIME' deletes them",
-            kept);
+        rf_step_note(env, "the previous disks are kept as %s; 'richtfest guest delete %s --kept %s' deletes them", kept,
+                     named ? image.guest : "GUEST", named ? image.stem + strlen(image.guest) + 1 : "before-TIME");
 }
 
 static char *release_text(const struct rf_node_guest *guest, const json_t *choice)

@@ -66,9 +66,13 @@ static int check_creation(struct rf_step_env *env, const struct rf_node_guest *g
     rf_autofree char *password = rf_backup_keys_path(guest->node, "password");
     rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
     rf_autoerror rf_error *why = NULL;
-    if (rf_pool_may_hang(disks.items[0].path) || rf_exists(disks.items[0].path) || !rf_exists(password) ||
-        was_deleted_here(guest))
+    if (rf_pool_may_hang(disks.items[0].path) || rf_exists(disks.items[0].path) || !rf_exists(password))
         return 0;
+    if (was_deleted_here(guest)) {
+        rf_step_note(env, "%s starts empty; 'richtfest backup list %s' shows the backups of the deleted guest",
+                     guest->asked->name, guest->asked->name);
+        return 0;
+    }
     if (rf_backup_open(&backup, RF_BACKUP_READ, &why) == 0)
         return rf_conflict_refuse(&backup, guest, err);
     rf_autofree char *reason = rf_error_text(why);

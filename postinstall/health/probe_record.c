@@ -67,6 +67,19 @@ void rf_probe_record(const struct rf_node_guest *guest, json_t *results)
         rf_record_save(rf_guest_record(guest, RF_REC_PROBES), after, NULL);
 }
 
+bool rf_probe_failing(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *probes = rf_record_load(rf_guest_record(guest, RF_REC_PROBES));
+    rf_autojson json_t *health = rf_record_load(rf_guest_record(guest, RF_REC_HEALTH));
+    for (size_t i = 0; i < guest->recipe->probes_count; i++) {
+        const json_t *probe = json_object_get(probes, guest->recipe->probes[i].name);
+        const char *since = rf_json_string(probe, "since");
+        if (since && !rf_json_is(probe, "state", "ok") && strcmp(since, rf_json_field(health, "since")) > 0)
+            return true;
+    }
+    return false;
+}
+
 void rf_login_forget(const struct rf_node_guest *guest)
 {
     rf_record_remove(rf_guest_record(guest, RF_REC_LOGINS), NULL);

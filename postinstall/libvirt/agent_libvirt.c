@@ -6,6 +6,8 @@
 #include "postinstall/libvirt/migration.h"
 
 #include <libvirt/libvirt-qemu.h>
+#include <libvirt/virterror.h>
+#include <string.h>
 
 struct libvirt_agent {
     rf_agent agent;
@@ -24,6 +26,9 @@ static int libvirt_command(rf_agent *agent, const char *json, unsigned seconds, 
     if (rf_domain_find(connection, self->domain, &domain, err) < 0)
         return -1;
     char *answer = domain ? virDomainQemuAgentCommand(domain, json, (int)seconds, 0) : NULL;
+    /* libvirt has no error code of its own for an agent's error reply before version 11.2. */
+    if (!answer && strstr(virGetLastErrorMessage() ?: "", "unable to execute QEMU agent command"))
+        return rf_libvirt_fail(err, "the guest agent of %s reports an error", self->domain);
     if (!answer)
         return rf_libvirt_fail(err, "the guest agent of %s does not respond", self->domain);
     *ret_answer = answer;

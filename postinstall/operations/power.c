@@ -140,14 +140,17 @@ static int power_off_within(struct rf_step_env *env, const struct rf_node_guest 
     return highly_available(guest) ? rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err) : 0;
 }
 
-int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds, rf_error **err)
 {
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
-    if (!rf_domain_paused(guest->node->libvirt, guest->asked->name))
-        return power_off_within(env, guest,
-                                rf_agent_ping(agent, PING_SECONDS, NULL) == 0 ? SHUTDOWN_SECONDS : HUNG_SECONDS, err);
-    rf_step_note(env, "%s is paused; cutting its power", guest->asked->name);
-    return power_off_within(env, guest, 0, err);
+    const char *name = guest->asked->name;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, name);
+    if (rf_domain_paused(guest->node->libvirt, name)) {
+        rf_step_note(env, "%s is paused; cutting its power", name);
+        return power_off_within(env, guest, 0, err);
+    }
+    const unsigned limit = rf_agent_ping(agent, PING_SECONDS, NULL) == 0 ? seconds : HUNG_SECONDS;
+    rf_step_note(env, "waiting up to %u s for %s to shut down", limit, name);
+    return power_off_within(env, guest, limit, err);
 }
 
 int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)

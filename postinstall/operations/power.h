@@ -17,9 +17,8 @@ int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *gues
 /* Both in turn, so that a changed definition takes effect. Refuses a guest that is off. */
 int rf_guest_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
 
-/* Shuts the guest down, and cuts its power if that takes more than five minutes, or 20 seconds unless its agent
- * answers. */
-int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
+/* Shuts the guest down, and cuts its power after `seconds`, or after 20 seconds if its agent does not answer. */
+int rf_guest_force_off(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds, rf_error **err);
 
 /* Cuts its power at once. Repeatable. */
 int rf_guest_cut_power(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);

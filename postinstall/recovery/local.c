@@ -224,7 +224,7 @@ json_t *rf_data_kept(const struct rf_node_guest *guest, json_t *times, bool loca
         if (strstr(id, RF_KEPT_UNVERIFIED))
             rf_candidate_mark(set, RF_DATA_DOUBTFUL, "they may be incomplete");
         if (image.cause == RF_KEPT_REPLACED) {
-            rf_candidate_mark(set, RF_DATA_GIVEN_UP, "replaced by a command");
+            rf_candidate_mark(set, RF_DATA_GIVEN_UP, "replaced by a recovery, restore or import");
             json_object_set_new(set, "replaced", json_true());
         }
     }

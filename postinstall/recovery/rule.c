@@ -8,6 +8,8 @@
 #include "postinstall/model/restoring.h"
 #include "postinstall/recovery/local.h"
 
+#define OTHER_DISK "it is of another disk, such as that of a deleted guest of this name"
+
 /* Unless the guest is here and has a record, another node may have given it another disk. */
 static bool may_be_its_disk(const struct rf_node_guest *guest, const char *lineage)
 {
@@ -271,7 +273,7 @@ json_t *rf_data_doubts(const json_t *found, const struct rf_node_guest *guest, c
         return doubts;
     if (!seen && rank(found, guest, candidate) != RF_DATA_USABLE)
         json_array_append_new(doubts, json_sprintf("%s may not be the right data: %s", rf_json_field(candidate, "id"),
-                                                   rf_json_string(candidate, "remark") ?: "it is of another disk"));
+                                                   rf_json_string(candidate, "remark") ?: OTHER_DISK));
     rf_autofree char *text = newer ? describe_newer(newer, guest->asked->name, "the chosen data", true) : NULL;
     json_array_append_new(doubts, json_string(text));
     if (!seen && missed && backup_for(found, guest, candidate))

@@ -11,9 +11,9 @@ struct rf_files_request {
     const char *output; /* a new file for `path`, or for the only match; a directory becomes a tar archive */
 };
 
-/* Returns {"type": "file" or "directory", "bytes"} after a copy, {"entries": [{"name", "type", "size", "time"}]} for a
- * listing, and for a search also {"matches": [such an entry with "path" and "disk"], "count", "unreadable": [file
- * system type]}. The caller owns the result, which the guest's data determines. */
+/* Returns {"type": "file" or "directory", "bytes"} after a copy, {"entries": [{"name", "type", "size", "time", "uid",
+ * "gid", "mode"}]} for a listing, and for a search also {"matches": [such an entry with "path" and "disk"], "count",
+ * "unreadable": [file system type]}. The caller owns the result, which the guest's data determines. */
 json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const struct rf_files_request *request,
                         rf_error **err);
 

@@ -359,6 +359,13 @@ def test_sftp_uses_the_key_that_login_prints(node):
     assert "backup-repository" in node.run("richtfest", "alerts", "list").stdout
     assert "host key has changed" in node.run("richtfest", "status", check=False).stdout
     assert "host key has changed" in node.backup("login", input="", check=False).stdout
+    hasty = node.path("/usr/local/bin/restic")  # on a busy node, restic exits before it has relayed ssh's messages
+    hasty.write_text('#!/bin/bash\nset -o pipefail\n'
+                     '{ /usr/bin/restic "$@" 2>&1 >&3 | sed "/subprocess ssh/d" >&2; } 3>&1\n')
+    hasty.chmod(0o755)
+    said = node.backup("login", input="", check=False).stdout
+    hasty.unlink()
+    assert "host key has changed" in said and "subprocess ssh" not in said, said
     assert sorted(os.listdir(node.path("/srv/local/snapshots"))) == before
     page = (TOP / "docs/how-to/backup.md").read_text().partition("## A changed host key")[2]
     script = re.search(r"```sh\n(.*?)```", page, re.S)[1].replace("sudo ", "").replace("HOST", "'[127.0.0.1]:2222'")
@@ -499,6 +506,8 @@ def test_a_directory_is_copied_out_of_a_backup(node, base_image, tmp_path):
     command = node.spawn("richtfest", "backup", "files", "box", "--find", "A;*", "--output", "/tmp/found")
     said = command.communicate()[0]
     assert "disk 1: /data/a; b" in said and node.path("/tmp/found").read_bytes() == data, said
+    original = (tmp_path / "tree/data/a; b").stat()
+    assert f"(owner {original.st_uid}, group {original.st_gid}, mode {original.st_mode & 0o7777:o})" in said
     assert "exists" in node.backup("files", "box", "/link", "--output", "/tmp/out.tar", check=False).stdout
 
 

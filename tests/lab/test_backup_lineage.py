@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A backup belongs to a disk, not to the name of a guest."""
 
+import itertools
 import json
 import os
 import signal
@@ -106,6 +107,19 @@ def test_a_guest_with_backups_is_not_created_empty(node):
     send(apply, signal.SIGKILL)
     apply.communicate()
     assert not json.loads(node.path(LINEAGE).read_text())["inherits"]
+
+
+@pytest.mark.long
+def test_a_deleted_guest_is_created_empty_with_a_note(node):
+    node.save()
+    node.run("richtfest", "guest", "delete", "box", "--with-its-disk")
+    node.run("mkdir", "-p", f"{POOL}/base")
+    node.run("qemu-img", "create", "-f", "qcow2", f"{POOL}/base/debian.qcow2", "64M")
+    apply = node.spawn("richtfest", "apply", "--node")
+    before = "".join(itertools.takewhile(lambda line: "Wait until box" not in line, apply.stdout))
+    send(apply, signal.SIGKILL)
+    apply.communicate()
+    assert "box starts empty; 'richtfest backup list box'" in before, before
 
 
 @pytest.mark.long

@@ -157,9 +157,11 @@ def test_a_guest_starts_after_another_and_an_edit_does_not_wait_for_an_unhealthy
 
     node.path(f"{STATE}/profile.yaml").write_text(
         richtfest(node, "guest set db settings.health=tcp settings.port=81 --print"))
-    richtfest(node, "watch-guests")
-    said = node.run("timeout", "100", "richtfest", "guest", "set", "box", "weight=", "--yes").stdout
-    assert "db was unhealthy at its last check" in said and "the profile is applied" not in said
+    time.sleep(1)  # the records have whole seconds
+    for check, weight in (("status", "300"), ("watch-guests", "")):
+        richtfest(node, check, check=False)
+        said = node.run("timeout", "100", "richtfest", "guest", "set", "box", f"weight={weight}", "--yes").stdout
+        assert "db was unhealthy at its last check" in said and "the profile is applied" not in said
     assert "db was unhealthy" not in edit(node, "guest set db settings.health=running settings.port=")
     richtfest(node, "guest shutdown db --force")
     edit(node, "guest remove db --accept-risks")
@@ -190,6 +192,7 @@ def test_a_new_guest_warns_of_kept_disks_and_open_ports_and_must_fit(node):
         return {change.get("risk") for change in document(node, words)["steps"][0]["changes"]} - {None}
 
     assert risks("guest add web --recipe custom memory=128MiB") == set()
+    assert "Update the guest network" in richtfest(node, "guest add web --recipe custom memory=128MiB --dry-run")
     assert risks("guest add web --recipe custom memory=128MiB open=all") == {"widens-access"}
     assert risks("profile set backup.repository=/srv/other") == {"ends-backups"}
     assert document(node, "guest set box memory=4TiB")["errors"][0]["key"] == "guests[0].memory"

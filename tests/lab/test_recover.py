@@ -41,9 +41,10 @@ def test_a_corrupted_guest_returns_to_its_backup_and_nothing_changes_without_a_y
     assert n1.run("richtfest", "guest", "recover", "app", input="\n", check=False).returncode == 2
     assert [plan["choice"]["candidate"]["kind"] for plan in plans(n1, "app")[0]["plans"]] == ["present", "backup"]
     assert n1.path("/run/libvirt/qemu/app.pid").read_text() == process
-    recover(n1, "app", "2")
+    said = recover(n1, "app", "2")
     assert runs(n1, "app") == [1, 1] and kept_versions(n1, "app") == [66, 66]
     (ruined,) = [one["id"] for one in plans(n1, "app")[0]["candidates"] if one["kind"] == "kept"]
+    assert "cut its power after at most 30 s" in said and f"guest delete app --kept {ruined}" in said
     assert "keeps no disks" in refused(n1, "richtfest guest delete app --kept before-*")
     richtfest(n1, f"guest delete app --kept {ruined}")
     assert not kept_versions(n1, "app") and not list(n1.path(POOL).glob("app.before-*"))
@@ -53,7 +54,8 @@ def test_a_hung_guest_is_powered_off_and_keeps_its_data(pair):
     n1, _ = pair
     write(n1, "app", 2)
     n1.virsh("suspend", "app")
-    assert "cutting its power" in recover(n1, "app", "1")
+    said = recover(n1, "app", "1")
+    assert "cut its power after at most 300 s" in said and "cutting its power" in said
     assert runs(n1, "app") == [2, 2]
 
 

@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import shutil
 import types
 
@@ -250,3 +251,22 @@ def test_a_survivor_restores_what_fits_its_memory_from_the_off_site_copy(lab, pr
         n2.virsh("destroy", "other")
         assert "off-site backup" in recover(n2, "--from n1")
         assert runs(n2, "app") == runs(n2, "web") == [1, 1]
+
+
+def test_a_deleted_guest_returns_as_the_manual_says(lab, program):
+    with opened(lab.folder, program, {"app": guest()}, with_pool=(), alone=True) as site:
+        node = site.nodes[1]
+        save(node, "app", 5, "backup run")
+        node.virsh("destroy", "app")
+        richtfest(node, "guest remove app --yes --accept-risks")
+        richtfest(node, "guest delete app --with-its-disk")
+        assert "restore.md#a-guest-was-deleted" in refused(node, "richtfest guest recover app")
+        backup, address = re.search(r"(?m)^(\w+) .*; (address=\S+)\)\n\Z", richtfest(node, "backup list app")).groups()
+        richtfest(node, f"guest add app --recipe custom {address} cores=1 memory=128MiB disk=1GiB data_disks=[1GiB] "
+                        "settings.health=running settings.firmware=bios settings.drivers=virtio --yes")
+        richtfest(node, "guest import app /root/disk /root/data")
+        richtfest(node, "apply --node")
+        assert "such as that of a deleted guest" in recover(node, f"app --at {backup}")
+        assert runs(node, "app") == [5, 5]
+        richtfest(node, "backup run app")
+        assert "not in the profile" not in richtfest(node, "backup list app")

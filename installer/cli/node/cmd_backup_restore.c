@@ -63,6 +63,8 @@ static void print_snapshots(const json_t *snapshots)
         const char *guest = rf_json_string(snapshot, "guest"), *node = rf_json_string(snapshot, "node");
         rf_autofree char *id = rf_format("%.8s", rf_json_string(snapshot, "id"));
         rf_autofree char *owner = guest ? rf_strdup(guest) : rf_format("node %s", node ? node : "?");
+        if (rf_json_true(snapshot, "not_in_profile"))
+            rf_append(&owner, " (not in the profile; address=%s)", rf_json_string(snapshot, "address") ?: "?");
         if (rf_json_true(snapshot, "other_disk"))
             rf_append(&owner, " (another disk)");
         if (rf_json_true(snapshot, "future"))
@@ -79,6 +81,8 @@ static void annotate(const struct rf_backup *backup, json_t *snapshot)
     const char *name = rf_json_string(snapshot, "guest");
     const struct rf_node_guest *guest = name ? rf_node_guest_named(model, name) : NULL;
     const struct rf_series series = rf_series_of(model, guest);
+    if (name && !guest)
+        json_object_set_new(snapshot, "not_in_profile", json_true());
     if (*series.lineage.id && !rf_series_owns(&series, snapshot))
         json_object_set_new(snapshot, "other_disk", json_true());
     if (guest && rf_series_abandoned(&series, backup->snapshots, snapshot))
@@ -289,6 +293,9 @@ static void print_match(const json_t *match)
 {
     rf_autofree char *where =
         rf_format("disk %lld: %s", rf_json_integer(match, "disk", 0), rf_json_field(match, "path"));
+    if (json_object_get(match, "mode"))
+        rf_append(&where, " (owner %lld, group %lld, mode %llo)", rf_json_integer(match, "uid", 0),
+                  rf_json_integer(match, "gid", 0), rf_json_integer(match, "mode", 0));
     print_row(rf_json_string(match, "backup"), match, where);
     fflush(stdout);
 }

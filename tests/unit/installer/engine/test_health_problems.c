@@ -133,7 +133,7 @@ static void only_some_problems_fail_the_status(void **state)
         {"{" ARRAYS ",'cluster':{'peers':[{'node':'n2','reachable':false}]}}", "\nAll healthy.\n"},
         {GUEST("'healthy':true,'ha':{'protected':false}"), "\nAll healthy.\n"},
         {GUEST("'healthy':false,'stale':true"), "\nUNKNOWN: "},
-        {GUEST("'healthy':false"), "NOT healthy: guest crm;"},
+        {GUEST("'healthy':false"), "guest recover GUEST'.\n\nNOT healthy: guest crm;"},
         {GUEST("'healthy':true,'outage':'over, but not noted yet','ha':{'protected':true}"), "\nAll healthy.\n"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
