@@ -81,8 +81,9 @@ def test_a_member_leaves_only_while_it_is_clean(site):
     assert n2.run("richtfest", "reboot", check=False).returncode == 2
     n1.run("ceph", "osd", "pool", "set", "bulk", "min_size", "2")
     site.wait_healthy(n1)
-    richtfest(n2, "reboot", check=False)
-    n2.follow_reboot()
+    # The change makes the placement groups peer again, which Ceph reports only after some seconds.
+    wait_for(lambda: "still moving data" not in richtfest(n2, "reboot", check=False), "the reboot", 120, 5)
+    assert n2.follow_reboot()
     assert ceph(n1, "osd dump")["crush_node_flags"] == {"rf-n2": ["noout"]}
     assert_works(n1)
     assert "one at a time" in richtfest(n3, "reboot", check=False)

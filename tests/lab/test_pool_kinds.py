@@ -121,8 +121,11 @@ def reinstall(site):
     node = site.node
     pattern = node.write()
     paths = node.sh(f"cd {BULK}; realpath {' '.join(FILES)}").split()
+    # Volumes have no dates, so those that a restore has kept would make the guest's own ambiguous.
+    for kept in set(re.findall(r"box\.(before-[^.\s]+)", node.sh(f"ls {BULK}"))):
+        node.richtfest(f"guest delete box --kept {kept}")
     node.sh("virsh destroy box; virsh undefine box --snapshots-metadata --checkpoints-metadata\n"
-            f"rm -f {BULK}/box.before-*; umount {BULK_MOUNT}\n"
+            f"umount {BULK_MOUNT}\n"
             f"rm -rf {STATE}/pools {STATE}/locations {POOL}/pools")
     if site.server:
         assert "--adopt" in node.richtfest("pool start bulk", 3)
