@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.nodes import kept, small
@@ -53,7 +54,9 @@ def guest_boot(node):
 
 
 def check_every_disk_boots(node, members):
-    """Proved from the bytes."""
+    """Proved from the bytes. A rebuilt disk is shown to GRUB when mdadm's monitor has noticed the rebuild's end."""
+    wait_for(lambda: "still hidden" not in node.sudo("richtfest verify-boot", check=False).stdout, "mdadm's event",
+             NOTICED_SECONDS, 5)
     listed = node.sudo("richtfest verify-boot --json", check=False)
     assert listed.returncode == 0 and {disk["member"] for disk in json.loads(listed.stdout)} == members, listed.stdout
 
