@@ -73,7 +73,7 @@ char *rf_backup_status_text(const json_t *status)
         const json_t *job = json_array_get(jobs, i);
         rf_append(&text, "  %s%s%s%s\n", rf_json_string(job, "title"),
                   json_object_get(job, "success")    ? ""
-                  : json_object_get(job, "outdated") ? ": none of the present disks in the present repository"
+                  : json_object_get(job, "outdated") ? ": none since the disk or the repository has changed"
                                                      : ": none yet",
                   rf_json_true(job, "running") ? " (running)" : "", rf_json_true(job, "overdue") ? " (OVERDUE)" : "");
         append_outcome(&text, job, "success", "ok");
