@@ -135,6 +135,20 @@ static void rescan(const char *session)
                          NULL));
 }
 
+/* A target answers the first command of a new session with "unit attention". With limited retries, the kernel then
+ * fails a command that has waited for more than three minutes. */
+static int retry_without_limit(const char *device, rf_error **err)
+{
+    rf_autofree char *pattern = rf_format("/sys/block%s/device/scsi_disk/*", strrchr(device, '/'));
+    for (rf_autolisting disks = rf_list_matches(pattern); rf_listing_next(&disks);) {
+        rf_autofree char *setting = rf_format("%s/max_retries", disks.path);
+        rf_autofree char *output = rf_pool_run(RF_ARGV("tee", setting), NULL, "-1", RF_POOL_ANSWER_SECONDS, err);
+        if (!output)
+            return -1;
+    }
+    return 0;
+}
+
 int rf_iscsi_login(const json_t *pool, const char *password, rf_error **err)
 {
     rf_autofree char *session = session_of(pool);
@@ -148,7 +162,8 @@ int rf_iscsi_login(const json_t *pool, const char *password, rf_error **err)
             break;
     }
     free(rf_pool_ask(RF_ARGV("udevadm", "settle"), NULL, NULL)); /* LVM asks udev about the device */
-    return 0;
+    rf_autofree char *lun = rf_iscsi_device(pool, NULL);
+    return lun ? retry_without_limit(lun, err) : 0;
 }
 
 int rf_iscsi_require_blank(const json_t *pool, const char *device, rf_error **err)

@@ -23,7 +23,7 @@ from richtfest_lab.operations.single_node import SingleNodeModel
 from richtfest_lab.suite import LOGS
 
 pytestmark = pytest.mark.long
-OUTAGE_SECONDS = 200  # longer than NFS leases, SMB's echo timeout and iSCSI's default patience
+OUTAGE_SECONDS = 200  # longer than NFS leases, SMB's echo timeout, and the timeouts of iSCSI and SCSI
 
 
 @pytest.fixture
@@ -98,6 +98,8 @@ def silence_the_server(site):
             assert code != 137 and "of box is missing" not in output, words
         assert "pool bulk is unavailable" in node.richtfest("backup run box", 3)
         time.sleep(max(0, end - time.monotonic()))
+    until("the server answers", lambda: node.pool()["available"])
+    assert node.state() == "running", "the outage has failed a write"
     node.wait_writing()
     node.assert_holds(node.write())
     until("the alert ends", lambda: not node.pool_problems())
