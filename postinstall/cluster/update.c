@@ -37,6 +37,9 @@ int rf_cluster_lead(const rf_cluster *cluster, rf_runner *runner, rf_error **err
 
 int rf_cluster_lead_after(const rf_cluster *cluster, rf_runner *runner, const json_t *answers, rf_error **err)
 {
+    rf_autolock struct rf_lock lock = {0}; /* a second takeover waits for the first, and then has nothing to do */
+    if (rf_bundle_lock(cluster->root, "lead", &lock, err) < 0)
+        return -1;
     rf_autocluster rf_cluster *fresh = rf_cluster_load(cluster->root, err);
     if (!fresh)
         return -1;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A running cluster: publishing, catching up, nodes that are down, takeover, removal and rebuilding."""
 import json
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from members import STATE, Site, missing
@@ -135,6 +136,15 @@ def test_a_booting_node_waits_for_its_peers_or_for_confirmation(site):
     assert "start/web" in n1.steps()
     nodes = n2.json("status", "--cluster")["nodes"][:2]
     assert [(node["state"], node["status"]["node"]["id"]) for node in nodes] == [("online", "n1"), ("online", "n2")]
+
+
+def test_two_takeovers_by_one_node_both_succeed(site):
+    """An administrator's command can meet the one that follows a failover."""
+    n1, n2 = site.cluster(2)
+    epoch = n1.bundle()["epoch"]
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda _: n2.richtfest("cluster", "takeover"), range(2)))
+    assert [(node.bundle()["leader"], node.bundle()["epoch"]) for node in (n1, n2)] == [("n2", epoch + 1)] * 2
 
 
 def test_takeover(site):
