@@ -136,6 +136,13 @@ def test_the_agent_freezes_only_the_guests_own_disks(node, host_disk):
         node.virsh("domfsthaw", "box")
 
 
+def test_an_agent_that_refuses_a_command_is_not_reported_as_silent(node):
+    freeze(node)
+    status = node.run("richtfest", "status", check=False).stdout
+    node.virsh("domfsthaw", "box")
+    assert "the guest agent of box reports an error" in status and "does not respond" not in status
+
+
 def test_the_guest_cannot_open_a_disk_of_the_host(node, host_disk):
     device = os.stat(host_disk[0]).st_rdev
     assert "not permitted" in shell(node, f"mknod /dev/host b {os.major(device)} {os.minor(device)}", check=False)
