@@ -50,8 +50,8 @@ static char *summarize_snapshot(const json_t *success)
 static char *summarize_prune(const json_t *success)
 {
     const char *waiting = rf_json_string(success, "waiting_for");
-    return waiting ? rf_format("expired backups were removed; their space is freed after the backup of %s", waiting)
-                   : rf_strdup("expired backups were removed");
+    return waiting ? rf_format("retention was applied; unused space is freed after the backup of %s", waiting)
+                   : rf_strdup("retention was applied");
 }
 
 static char *summarize_check(const json_t *success)
