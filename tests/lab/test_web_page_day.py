@@ -254,6 +254,7 @@ def test_a_clone_is_powered_off_removed_and_deleted(opened):
     page.open("Remove")
     apply(node, page, "Backups end.", risky=True)
     page.click("Guests")
+    page.expect("body", "Not in the profile")  # the form keeps the status that it was opened with
     page.open("New guest")
     page.fill({"name": "twin", "recipe": "custom", "source": "/root/disk.raw"})
     page.expect("#field-name", "A removed guest has this name.")
