@@ -19,6 +19,7 @@ from typing import Any
 TOP = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = pathlib.Path(os.environ.get("RF_PROGRAM", TOP / os.environ.get("BUILD", "build") / "richtfest"))
 RELEASE = TOP / "build/releases/cb1405d8/build/richtfest"  # make earlier-releases builds it
+RECIPES = "postinstall/recipes"
 SSH_UNIT = TOP / "image/data/root/usr/lib/systemd/system/richtfest-cluster-ssh.service"
 STATE = "/var/lib/richtfest"
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -112,6 +113,7 @@ class Node(Host):
     """An installed node `nNUMBER`, before its first `apply`."""
 
     def __init__(self, site: Site, number: int, profile: str) -> None:
+        self.recipes = str(site.directory / RECIPES)
         super().__init__(site.tools)
         self.id = f"n{number}"
         self.path(f"{STATE}/profile.yaml").write_text(profile)
@@ -162,12 +164,14 @@ class Node(Host):
         return self.richtfest("cluster", "sync", code=code)
 
     def downgrade(self) -> None:
-        """Runs the program of Richtfest 0.1 from now on."""
+        """Runs the program of Richtfest 0.1, with its recipes, from now on."""
         shutil.copy(RELEASE, self.path("/run/release"))
         self.run("mount", "--bind", "/run/release", "/usr/local/sbin/richtfest")
+        shutil.copytree(RELEASE.parents[1] / RECIPES, self.path("/run/recipes"), symlinks=True, dirs_exist_ok=True)
+        self.run("mount", "--bind", "/run/recipes", self.recipes)
 
     def upgrade(self) -> None:
-        self.run("umount", "--lazy", "/usr/local/sbin/richtfest")
+        self.run("umount", "--lazy", "/usr/local/sbin/richtfest", self.recipes)
 
     def power_off(self) -> None:
         self.run("sh", "-ec", "systemctl stop richtfest-cluster-ssh.service; rm -rf /run/richtfest /run/systemctl.log")
@@ -190,7 +194,7 @@ class Site:
         # Copies, because a node cannot see a checkout below /var/lib. The program finds the recipes beside itself.
         (self.directory / "build").mkdir()
         (self.tools / "richtfest").symlink_to(shutil.copy(PROGRAM, self.directory / "build/richtfest"))
-        shutil.copytree(TOP / "postinstall/recipes", self.directory / "postinstall/recipes", symlinks=True)
+        shutil.copytree(TOP / RECIPES, self.directory / RECIPES, symlinks=True)
         start = next(line for line in SSH_UNIT.read_text().splitlines() if line.startswith("ExecStart="))
         for name, text in (("systemctl", SYSTEMCTL % start.removeprefix("ExecStart=")), ("modprobe", "#!/bin/sh\n")):
             (self.tools / name).write_text(text)

@@ -28,7 +28,8 @@ def test_new_keys_and_shared_sections_wait_for_the_last_old_member():
             node.join(n1.ticket(node.id))
         n2.upgrade()
         n2.sync()
-        assert levels(n1) == [0, 1, 0] and "sections" not in n1.bundle()
+        today = levels(n1)[1]
+        assert today > 0 and levels(n1) == [0, today, 0] and "sections" not in n1.bundle()
 
         changed = site.profile(2, 3, [BOX], admins=["ada", "bob"]) + "updates: {at: '02:00'}\n"
         assert "n1 runs Richtfest 0.1, which does not know access.passwordless_export" in n2.apply(changed + NEW_KEY,
@@ -43,12 +44,12 @@ def test_new_keys_and_shared_sections_wait_for_the_last_old_member():
         n3.upgrade()
         for node in (n3, n2, n1):
             node.sync()
-        assert levels(n2) == [1, 1, 1]
+        assert levels(n2) == [today] * 3
         assert "01:00" in n3.profile() and "02:00" in n2.profile()
 
         n3.downgrade()
         n2.sync()
-        assert levels(n1) == [1, 1, 0]
+        assert levels(n1) == [today, today, 0]
         n1.apply(site.profile(1, 3, [BOX]) + "updates: {at: '01:30'}\n")
         n3.sync()
         assert "01:00" in n3.profile() and "bob" not in n3.profile()
