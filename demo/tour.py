@@ -65,10 +65,10 @@ def launch() -> dict[str, Any]:
                        "that, and `make tour` then starts a new one")
     if os.environ.get("RUN_PROFILE"):
         raise LabError("the tour shows only the sample customer; unset RUN_PROFILE")
-    check_host()
     size = os.environ.get("RUN_GUESTS") or "all"
     if not (wanted := {"all": list(RECIPES), "apps": list(guests.APPS_MEMORY)}.get(size)):
         raise LabError(f"RUN_GUESTS={size}: the tour takes all or apps")
+    check_host()
     program, cgroup = run.build_file("richtfest", "RF_PROGRAM"), own_cgroup()
     lacking = lacking_artefacts(program, "nextcloud")
     names = [name for name in wanted if name != "cloud" or not lacking]
