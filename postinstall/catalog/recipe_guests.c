@@ -393,14 +393,8 @@ static void check_place(const struct rf_guest_set *all, const struct rf_subnet *
 {
     const rf_profile *profile = all->profile;
     const char *address = profile->guests[index].address;
-    rf_autofree char *own = rf_subnet_guest(subnet, index), *path = rf_format("guests[%zu].address", index);
+    rf_autofree char *path = rf_format("guests[%zu].address", index);
     rf_autofree char *first = rf_subnet_dhcp_first(subnet), *last = rf_subnet_dhcp_last(subnet);
-    for (size_t i = 0; !address && i < profile->guests_count; i++)
-        if (profile->guests[i].address && strcmp(profile->guests[i].address, own) == 0)
-            rf_profile_problem(
-                profile, all->problems, path,
-                "this guest's position in the list gives it %s, which guests[%zu] already has; set an address here too",
-                own, i);
     if (!address && index == rf_subnet_guests_max(subnet)) /* the first without room says it for all */
         rf_profile_problem(profile, all->problems, "network.guests.subnet",
                            "%s has addresses for %zu guests, but the profile has %zu; choose a larger subnet",

@@ -180,7 +180,8 @@ static const struct rf_field guest_rows[] = {
      .type = &rf_type_text,
      .offset = GUEST(address),
      .fallback_note =
-         "the subnet's tenth address for the first guest, and so on in list order; an existing guest keeps its address",
+         "the subnet's tenth address for the first guest, and so on in list order, or the first free one if that is "
+         "taken; an existing guest keeps its address",
      .pattern = &rf_pattern_address,
      .help = "A fixed address in the lower half of `network.guests.subnet`; the upper half is the DHCP range.",
      .example = "10.20.0.40"},

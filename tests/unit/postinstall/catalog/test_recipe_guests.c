@@ -132,9 +132,7 @@ static void groups_that_a_directory_has(void **state)
 static void addresses(void **state)
 {
     (void)state;
-    assert_check("  - {name: a, recipe: plain}\n  - {name: b, recipe: plain, address: 10.20.0.10}\n",
-                 "test.yaml:16:5: error: guests[0].address: this guest's position in the list gives it 10.20.0.10, "
-                 "which guests[1] already has; set an address here too\n");
+    assert_check("  - {name: a, recipe: plain}\n  - {name: b, recipe: plain, address: 10.20.0.10}\n", "");
     assert_check("  - {name: a, recipe: plain, address: 10.20.0.128}\n",
                  "test.yaml:16:39: error: guests[0].address: 10.20.0.128 is inside the DHCP range 10.20.0.128 to "
                  "10.20.0.254; choose a lower address\n");

@@ -54,6 +54,14 @@ static void who_was_made_keeps_its_address(void **state)
     assert_given(C, "{\"a\": \"10.20.0.10\"}", "c=10.20.0.11"); /* nobody gets that of a guest that is kept */
 }
 
+static void a_deleted_guest_is_added_again_with_its_address(void **state)
+{
+    (void)state;
+    static const char guests[] = B C "  - {name: a, recipe: plain, address: 10.20.0.10}\n";
+    assert_given(guests, "{\"b\": \"10.20.0.11\", \"c\": \"10.20.0.12\"}", "b=10.20.0.11 c=10.20.0.12 a=10.20.0.10");
+    assert_given(guests, "{}", "b=10.20.0.12 c=10.20.0.11 a=10.20.0.10");
+}
+
 static void what_a_guest_would_have_to_change_is_refused(void **state)
 {
     (void)state;
@@ -108,6 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_nodes_guests_go_by_their_places),
         cmocka_unit_test(who_was_made_keeps_its_address),
+        cmocka_unit_test(a_deleted_guest_is_added_again_with_its_address),
         cmocka_unit_test(what_a_guest_would_have_to_change_is_refused),
         cmocka_unit_test(a_subnet_that_is_used_up_is_said),
         cmocka_unit_test(it_is_kept_when_the_guest_is_defined),
