@@ -340,6 +340,7 @@ def test_sftp_uses_the_key_that_login_prints(node):
     node.run("/usr/sbin/sshd", "-f", "/tmp/sshd_config")
     refused = node.backup("login", input="", check=False).stdout
     assert "cannot log in by SFTP" in refused
+    assert node.run("ssh-keygen", "-lf", "/root/host_key").stdout.split()[1] in refused
     node.path("/root/backup_key").write_text(re.search(r"^ssh-ed25519 .*\n", refused, re.M)[0])
     save(node)
     copy_disk(node)

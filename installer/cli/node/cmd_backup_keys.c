@@ -111,6 +111,15 @@ static int check_copy(struct rf_backup *backup, rf_error **err)
     return copy ? rf_offsite_check_distinct(backup, copy, err) : -1;
 }
 
+/* ssh accepts a server's key at the first connection, even if the login then fails. */
+static void print_host_keys(rf_runner *runner, const rf_node_model *model)
+{
+    rf_autofree char *known = rf_backup_keys_path(model, "known_hosts"), *fingerprints = NULL;
+    if (rf_backup_uses_sftp(model) && rf_exists(known) &&
+        rf_run_output(runner, RF_ARGV("ssh-keygen", "-l", "-f", known), &fingerprints, NULL) == 0)
+        fprintf(stderr, "This node trusts these SFTP host keys; compare them with the server's:\n%s", fingerprints);
+}
+
 static int log_in(struct rf_call *call, rf_error **err)
 {
     rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
@@ -130,8 +139,9 @@ static int log_in(struct rf_call *call, rf_error **err)
     if (json_object_size(given) && store_input(rf_call_runner(call), model, given, input, err) < 0)
         return -1;
     rf_autofree char *keys = rf_backup_keys_path(model, "");
-    if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 || try_copy(model, keys, err) < 0 ||
-        rf_backup_finish_rotation(&command.backup, err) < 0 || check_copy(&command.backup, err) < 0)
+    const bool failed = rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 || try_copy(model, keys, err) < 0;
+    print_host_keys(rf_call_runner(call), model);
+    if (failed || rf_backup_finish_rotation(&command.backup, err) < 0 || check_copy(&command.backup, err) < 0)
         return -1;
     rf_autojson json_t *findings = rf_survey_findings(model);
     if (rf_json_true(findings, "on_node"))
