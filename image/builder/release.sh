@@ -41,6 +41,7 @@ rm "$partial/$iso.sha256" "$partial/$iso.json"
 (cd "$partial" && sha256sum -- richtfest* >SHA256SUMS)
 ssh-keygen -q -Y sign -n richtfest-release -f "$key" "$partial/SHA256SUMS"
 echo "richtfest $signer" >"$partial/allowed_signers"
+cp image/builder/release-readme.txt "$partial/README.txt"
 chmod -R u=rwX,go=rX "$partial"
 mv -T "$partial" "$target"
 echo "The release is in $target. Publish the key's fingerprint separately:"

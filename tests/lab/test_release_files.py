@@ -77,7 +77,9 @@ def verify(directory):
 class TestFiles:
     def test_the_manual_verifies_each_file(self, files, publisher, program):
         signed = [PACKAGE, "richtfest.iso", "richtfest.spdx.json"]
-        assert set(os.listdir(files)) == {*signed, "SHA256SUMS", "SHA256SUMS.sig", "allowed_signers"}
+        assert set(os.listdir(files)) == {*signed, "SHA256SUMS", "SHA256SUMS.sig", "allowed_signers", "README.txt"}
+        for commands in (manual("ssh-keygen -Y verify"), manual("apt-get install")):
+            assert textwrap.indent(commands, "    ") in (files / "README.txt").read_text()
         fingerprint = run("ssh-keygen", "-lf", publisher.path).stdout.split()[1]
         done = verify(files)
         assert done.returncode == 0 and fingerprint in done.stdout, done.stdout
