@@ -109,7 +109,7 @@ static int plan_proposal(const struct planning *planning, rf_error **err)
     if (rf_candidate_kind(proposal) != RF_DATA_PRESENT || lacks_only_start(guest, proposal))
         return 0;
     const json_t *other = rf_data_propose(planning->found, guest, true);
-    plan_alternative(planning, "Go back to older data, if the newest is ruined", other);
+    plan_alternative(planning, "Go back to older data, without later changes, if the newest is ruined", other);
     if (other && !rf_candidate_is_backup(other))
         plan_alternative(planning, "Go back to the backup, if that data is ruined too", newest_backup(planning->found));
     return 0;
