@@ -12,7 +12,7 @@ import uuid
 import pytest
 
 from richtfest_lab import host
-from richtfest_lab.benches.container import wait_for
+from richtfest_lab.benches.container import copy_tree, source_tree, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter, uefi_counter
 from richtfest_lab.nodes import container_pair
@@ -502,6 +502,7 @@ def test_a_guest_with_an_incompatible_cpu_moves_only_offline(pair):
 def run_program(node, program):
     shutil.copy(program, node.path("/usr/bin/richtfest.new"))
     node.run("mv", "/usr/bin/richtfest.new", "/usr/bin/richtfest")
+    copy_tree(source_tree(program) / "postinstall/recipes", node.path("/usr/share/richtfest/recipes"))
 
 
 @pytest.mark.long
