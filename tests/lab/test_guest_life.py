@@ -133,14 +133,14 @@ def check_elsewhere(node):
     """Exported while it runs, deleted, and there again from the export; nothing else touches its disk."""
     inside(node, "b", "/usr/bin/touch", MARK)
     inside(node, "b", "/usr/bin/sync")
-    node.sudo("mkdir -m 700 /var/lib/libvirt/images/copies")
-    node.sudo("richtfest guest export b /var/lib/libvirt/images/copies", timeout=600)
+    node.sudo("mkdir -m 700 /var/lib/libvirt/images/exports")
+    node.sudo("richtfest guest export b /var/lib/libvirt/images/exports", timeout=600)
     done = node.sudo("richtfest guest delete b --with-its-disk", check=False)
     assert done.returncode != 0 and "shut" in done.stderr, done.stderr
     node.sudo(f"{VIRSH} destroy b")
     node.sudo("richtfest guest delete b --with-its-disk")
     assert "b" not in node.sudo(f"{VIRSH} list --all --name").stdout.split()
-    node.sudo("richtfest guest import b /var/lib/libvirt/images/copies/b.qcow2", timeout=600)
+    node.sudo("richtfest guest import b /var/lib/libvirt/images/exports/b.qcow2", timeout=600)
     done = node.sudo("richtfest apply --node", check=False, timeout=RUN_SECONDS)
     assert done.returncode == 0, done.stdout + done.stderr
     assert inside(node, "b", "/usr/bin/ls", MARK).strip() == MARK
