@@ -5,7 +5,6 @@ It returns a Command without running it, or None if the operation does not apply
 """
 
 import dataclasses
-import json
 import re
 import time
 from collections.abc import Callable
@@ -91,8 +90,7 @@ def rollback(data, random):
 
 def resize(data, random):
     disk = random.randrange(2)
-    size = json.loads(data.host.run("qemu-img", "info", "-U", "--output=json", data.paths[disk]).stdout)["virtual-size"]
-    return Command("resize", f"richtfest guest resize box {size // 10**6 + 7}MB --disk {disk + 1}")
+    return Command("resize", f"richtfest guest resize box {data.size(disk) // 10**6 + 7}MB --disk {disk + 1}")
 
 
 def start(data, random):

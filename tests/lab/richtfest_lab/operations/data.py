@@ -73,6 +73,10 @@ class Data:
         folder = self.host.path("/var/lib/libvirt/qemu/snapshot/box")
         return sorted(path.stem for path in folder.glob("*.xml"))
 
+    def size(self, disk):
+        info = self.host.run("qemu-img", "info", "-U", "--output=json", self.paths[disk]).stdout
+        return json.loads(info)["virtual-size"]
+
     def put(self, patterns):
         for disk, path in enumerate(self.paths):
             commands = [f"write -P {pattern} {offset} 64k" if pattern else f"write -z -u {offset} 64k"

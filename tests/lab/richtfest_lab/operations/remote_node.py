@@ -27,7 +27,7 @@ class RemotePath:
 
 class RemoteProcess:
     def __init__(self, node, pid):
-        self.node, self.pid, self.returncode = node, pid, None
+        self.node, self.pid, self.returncode, self.output = node, pid, None, None
 
     def poll(self):
         time.sleep(0.02)  # the node has one CPU
@@ -35,8 +35,9 @@ class RemoteProcess:
 
     def communicate(self, input=None, timeout=PATIENCE):
         assert input is None
-        self.returncode, output = self.node.call("finish", self.pid, timeout)
-        return output, None
+        if self.returncode is None:  # the agent forgets a finished process
+            self.returncode, self.output = self.node.call("finish", self.pid, timeout)
+        return self.output, None
 
 
 class RemoteNode:

@@ -37,7 +37,8 @@ class SingleNodeModel(Model):
         self.shared = site.sharing
         self.jobs = ("watch-guests", *["cluster sync"] * site.clustered)
         site.node.sh(HOST_KEYS)
-        richtfest(self.host, "guest resize box 1GiB --disk 2")
+        if self.size(1) < 1 << 30:  # an earlier test on this node may have grown it further
+            richtfest(self.host, "guest resize box 1GiB --disk 2")
 
     def keep_export(self):
         self.host.run("cp", "-rT", "/srv/export", "/srv/kept")
