@@ -254,7 +254,8 @@ def test_a_survivor_restores_what_fits_its_memory_from_the_off_site_copy(lab, pr
 
 
 def test_a_deleted_guest_returns_as_the_manual_says(lab, program):
-    with opened(lab.folder, program, {"app": guest()}, with_pool=(), alone=True) as site:
+    """It is the first of two, so the other moves to its position in the profile."""
+    with opened(lab.folder, program, {"app": guest(), "web": guest()}, with_pool=(), alone=True) as site:
         node = site.nodes[1]
         save(node, "app", 5, "backup run")
         node.virsh("destroy", "app")
