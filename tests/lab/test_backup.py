@@ -338,9 +338,10 @@ def test_sftp_uses_the_key_that_login_prints(node):
     new_host_key = "rm -f /root/host_key*; ssh-keygen -qt ed25519 -N '' -f /root/host_key"
     node.run("sh", "-ec", new_host_key)
     node.run("/usr/sbin/sshd", "-f", "/tmp/sshd_config")
-    refused = node.backup("login", input="", check=False).stdout
-    assert "cannot log in by SFTP" in refused
-    assert node.run("ssh-keygen", "-lf", "/root/host_key").stdout.split()[1] in refused
+    for credentials in ("RESTIC_PASSWORD=of-an-existing-repository\n", ""):
+        refused = node.backup("login", input=credentials, check=False).stdout
+        assert "cannot log in by SFTP" in refused
+        assert node.run("ssh-keygen", "-lf", "/root/host_key").stdout.split()[1] in refused
     node.path("/root/backup_key").write_text(re.search(r"^ssh-ed25519 .*\n", refused, re.M)[0])
     save(node)
     copy_disk(node)

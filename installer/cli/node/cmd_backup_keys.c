@@ -68,6 +68,15 @@ static int drop_repository(const rf_profile *profile, json_t *given, rf_error **
     return 0;
 }
 
+/* ssh accepts a server's key at the first connection, even if the login then fails. */
+static void print_host_keys(rf_runner *runner, const rf_node_model *model, const char *keys)
+{
+    rf_autofree char *known = rf_format("%s/known_hosts", keys), *fingerprints = NULL;
+    if (rf_backup_uses_sftp(model) && rf_exists(known) &&
+        rf_run_output(runner, RF_ARGV("ssh-keygen", "-l", "-f", known), &fingerprints, NULL) == 0)
+        fprintf(stderr, "This node trusts these SFTP host keys; compare them with the server's:\n%s", fingerprints);
+}
+
 /* Tries the new values on a copy of the keys, so that a typing error cannot stop the scheduled backups. */
 static int store_credentials(rf_runner *runner, const rf_node_model *model, const json_t *given, rf_error **err)
 {
@@ -77,8 +86,10 @@ static int store_credentials(rf_runner *runner, const rf_node_model *model, cons
         return -1;
     rf_autorestic rf_restic *restic = rf_restic_new(model->profile, keys, NULL, err);
     rf_autojson json_t *snapshots = restic ? rf_repository_list(model, restic, true, NULL, err) : NULL;
-    if (!snapshots || (concerns_copy(given) && try_copy(model, keys, err) < 0))
+    if (!snapshots || (concerns_copy(given) && try_copy(model, keys, err) < 0)) {
+        print_host_keys(runner, model, keys);
         return rf_wrap(err, "the input was not stored");
+    }
     return rf_backup_keys_writable(model) ? rf_backup_credentials_store(stored, given, err)
                                           : rf_backup_keys_submit(model->cluster, runner, keys, true, err);
 }
@@ -111,15 +122,6 @@ static int check_copy(struct rf_backup *backup, rf_error **err)
     return copy ? rf_offsite_check_distinct(backup, copy, err) : -1;
 }
 
-/* ssh accepts a server's key at the first connection, even if the login then fails. */
-static void print_host_keys(rf_runner *runner, const rf_node_model *model)
-{
-    rf_autofree char *known = rf_backup_keys_path(model, "known_hosts"), *fingerprints = NULL;
-    if (rf_backup_uses_sftp(model) && rf_exists(known) &&
-        rf_run_output(runner, RF_ARGV("ssh-keygen", "-l", "-f", known), &fingerprints, NULL) == 0)
-        fprintf(stderr, "This node trusts these SFTP host keys; compare them with the server's:\n%s", fingerprints);
-}
-
 static int log_in(struct rf_call *call, rf_error **err)
 {
     rf_autobackupcommand struct rf_backup_command command = rf_backup_command(call);
@@ -140,7 +142,7 @@ static int log_in(struct rf_call *call, rf_error **err)
         return -1;
     rf_autofree char *keys = rf_backup_keys_path(model, "");
     const bool failed = rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 || try_copy(model, keys, err) < 0;
-    print_host_keys(rf_call_runner(call), model);
+    print_host_keys(rf_call_runner(call), model, keys);
     if (failed || rf_backup_finish_rotation(&command.backup, err) < 0 || check_copy(&command.backup, err) < 0)
         return -1;
     rf_autojson json_t *findings = rf_survey_findings(model);
