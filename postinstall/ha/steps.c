@@ -18,6 +18,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/network/mesh.h"
 
 #define APPLY_UNIT "richtfest-apply.service"
 
@@ -344,11 +345,20 @@ static bool conversion_due(const struct rf_ha *ha)
     return false;
 }
 
+/* The first sync in a new boot environment precedes the run that configures the mesh, on which Corosync listens. */
+static bool awaits_mesh(const rf_cluster *cluster)
+{
+    return cluster && cluster->state != RF_CLUSTER_REMOVED && !rf_stack_started() &&
+           !rf_exists(RF_UNIT_DIR RF_MESH_UNIT);
+}
+
 /* After a failure the unit is "activating" and retries with a growing delay of its own. */
 int rf_ha_sync_hook(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
 {
     rf_autoha struct rf_ha ha = {model, env, NULL};
     rf_autofree char *state = NULL;
+    if (awaits_mesh(model->cluster))
+        return 0;
     if (rf_ha_converge(model, env, err) < 0)
         return -1;
     if (!model->cluster || !rf_stack_started())

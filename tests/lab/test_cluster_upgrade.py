@@ -52,6 +52,7 @@ def upgrade(site, node, other, iso):
     assert "Total votes: 3" in " ".join(other.sh("corosync-quorumtool -s").split())
     node.upgrade(iso)
     assert site.protected(node)[0] is other
+    assert "Failed to start corosync" not in node.sh("journalctl -b -u corosync.service")
     print(f"{time.strftime('%T')} {node.name} is upgraded: {history(site)}", flush=True)
 
 

@@ -37,7 +37,7 @@ modprobe -a ipv6 vxlan bridge tun loop dm-mod iptable_filter fuse sd_mod iscsi_t
 modprobe dummy numdummies=0
 # As with a hardware watchdog, systemd holds the device until SBD needs it.
 modprobe softdog nowayout=0
-printf '[Manager]\nWatchdogDevice=/dev/watchdog1\n' >/usr/lib/systemd/system.conf.d/bench.conf
+printf '[Manager]\nWatchdogDevice=/dev/watchdog1\nShowStatus=no\n' >/usr/lib/systemd/system.conf.d/bench.conf
 echo 'KERNEL=="dm-*", TAG+="systemd"' >/usr/lib/udev/rules.d/99-systemd.rules; udevadm control --reload
 ip link set lo up; ip link set vec0 name eth0; ip link set eth0 up; ip address add 192.0.2.{number}/24 dev eth0
 ip address add 192.168.99.{number}/24 dev eth0
