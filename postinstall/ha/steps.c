@@ -18,7 +18,6 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
-#include "postinstall/network/mesh.h"
 
 #define APPLY_UNIT "richtfest-apply.service"
 
@@ -346,10 +345,15 @@ static bool conversion_due(const struct rf_ha *ha)
 }
 
 /* The first sync in a new boot environment precedes the run that configures the mesh, on which Corosync listens. */
-static bool awaits_mesh(const rf_cluster *cluster)
+static bool awaits_mesh(const rf_node_model *model, rf_runner *runner)
 {
-    return cluster && cluster->state != RF_CLUSTER_REMOVED && !rf_stack_started() &&
-           !rf_exists(RF_UNIT_DIR RF_MESH_UNIT);
+    const rf_cluster *cluster = model->cluster;
+    rf_autofree char *found = NULL;
+    if (!cluster || !cluster->self || cluster->state == RF_CLUSTER_REMOVED || rf_stack_started() ||
+        !rf_stack_wanted(model->profile, cluster))
+        return false;
+    return rf_run_output(runner, RF_ARGV("ip", "address", "show", "to", cluster->self->address), &found, NULL) == 0 &&
+           rf_same(found, "");
 }
 
 /* After a failure the unit is "activating" and retries with a growing delay of its own. */
@@ -357,7 +361,7 @@ int rf_ha_sync_hook(const rf_node_model *model, struct rf_step_env *env, rf_erro
 {
     rf_autoha struct rf_ha ha = {model, env, NULL};
     rf_autofree char *state = NULL;
-    if (awaits_mesh(model->cluster))
+    if (awaits_mesh(model, env->runner))
         return 0;
     if (rf_ha_converge(model, env, err) < 0)
         return -1;
