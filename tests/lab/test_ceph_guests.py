@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A highly available guest on three nodes that run Ceph on their own disks, in user-mode Linux.
 
-It needs two idle cores: beside other work, SBD resets a node that starts Ceph and Pacemaker together."""
+Run it alone: on a busy host, SBD can reset a node that starts Ceph and Pacemaker together."""
 
 import os
 import re
