@@ -4,7 +4,6 @@ order."""
 
 import os
 import pathlib
-import re
 import shutil
 
 import pytest
@@ -12,6 +11,7 @@ import pytest
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs import debian_vm, vma
+from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.nodes.container_node import POOL, STATE, running_node
 from richtfest_lab.suite import KEPT, LOGS
 
@@ -34,6 +34,12 @@ def node(program):
     yield from running_node(os.path.join(LOGS, "import-debian"), program)
 
 
+def wait_for_agent(node):
+    """The health probe is SSH, which may start before the guest agent."""
+    wait_for(lambda: "return" in node.virsh("qemu-agent-command", "imported", '{"execute": "guest-ping"}', check=False),
+             "the guest agent", 300, 2)
+
+
 def test_it_boots_with_its_data_disk_and_network(node):
     shutil.copy(debian_vm.exported(KEPT), node.path("/root/vm.ova"))
     entry = node.run("richtfest", "guest", "inspect", "/root/vm.ova").stdout
@@ -42,6 +48,7 @@ def test_it_boots_with_its_data_disk_and_network(node):
     node.run("richtfest", "guest", "import", "imported", "/root/vm.ova")
     assert node.finish("apply", "--node")[0] == 0
     assert node.json("status")["guests"]["guests"][0]["healthy"]
+    wait_for_agent(node)
     node.in_guest("imported", "test", "-d", "/sys/firmware/efi")
     assert node.in_guest("imported", "cat", "/srv/orders.txt").stdout == "customer data\n"
 
@@ -60,6 +67,7 @@ def test_it_boots_from_a_proxmox_backup_on_virtio_scsi(node):
     node.apply(f"backup: {{repository: /srv/backup}}\nguests:\n{entry}")
     node.run("richtfest", "guest", "import", "imported", "/root/vm.vma.zst")
     assert node.finish("apply", "--node")[0] == 0 and node.json("status")["guests"]["guests"][0]["healthy"]
+    wait_for_agent(node)
     assert "virtio_scsi" in node.in_guest("imported", "cat", "/sys/class/scsi_host/host0/proc_name",
                                           "/proc/modules").stdout
     address = node.json("guest", "list")[0]["address"]
@@ -83,11 +91,9 @@ def test_the_nic_gets_its_name_from_other_platforms_too(node, name):
     """On Q35, Debian 13 prefers ens18 and has enp6s18 as an alternative name, as on Proxmox VE."""
     stored = node.path(f"{STATE}/profile.yaml")
     node.run("richtfest", "guest", "shutdown", "imported")
-    stored.write_text(re.sub(r"nic_name: \w+", f"nic_name: {name}", stored.read_text()))
-    node.finish("apply", "--node")
-    node.finish("guest", "start", "imported")
-    wait_for(lambda: "return" in node.virsh("qemu-agent-command", "imported", '{"execute": "guest-ping"}', check=False),
-             "the guest agent", 300, 2)
+    profile = Profile(stored.read_text()).set("guests.0.settings.nic_name", name)
+    stored.write_text(profile.set("guests.0.settings.health", "agent").text)  # the guest configures only ens18
+    assert node.finish("apply", "--node")[0] == 0
     assert name in node.in_guest("imported", "ip", "link").stdout
 
 
