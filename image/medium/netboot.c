@@ -189,3 +189,11 @@ uint64_t rf_netboot_live_memory(const rf_netboot *boot, bool images_in_initrd)
     const uint64_t installing = root + images + INSTALLER_MEMORY;
     return unpacking > installing ? unpacking : installing;
 }
+
+/* The EFI stub copies iPXE's initrd into one contiguous block, after the kernel's random address has split the free
+ * memory in two. */
+uint64_t rf_netboot_uefi_memory(const rf_netboot *boot)
+{
+    const uint64_t initrd = boot->initrd.place.size + boot->root.place.size + rf_netboot_images_size(boot);
+    return rf_netboot_live_memory(boot, true) + initrd;
+}

@@ -61,6 +61,9 @@ uint64_t rf_netboot_kexec_memory(const rf_netboot *boot);
 /* Total memory that the live system needs if the selected images are in the initrd, or are uploaded after booting. */
 uint64_t rf_netboot_live_memory(const rf_netboot *boot, bool images_in_initrd);
 
+/* Total memory for booting the initrd with the selected images from iPXE under UEFI. */
+uint64_t rf_netboot_uefi_memory(const rf_netboot *boot);
+
 /* A file or pipe being written. */
 struct rf_netboot_output {
     int fd;

@@ -16,6 +16,7 @@ from richtfest_lab.nodes import provider, small
 from richtfest_lab.nodes.node import SSH, Node
 
 pytestmark = pytest.mark.long
+IPXE_ISO = "/usr/lib/ipxe/ipxe.iso"
 CONSENT = f"foreign: {{wipe: [{provider.OS_DISK_SERIAL}]}}"
 
 
@@ -79,6 +80,7 @@ def rented(lab, built_iso, program):
     iso = Iso(built_iso, lab.path("remote.iso"), program)
     iso.customize("--reset", "--state-key", lab.path("state.key"), "--kernel-arguments", EMULATED)
     with provider.server(lab.folder, iso.path, login) as spec:
+        spec.memory = 2560  # kexec needs three times the root image, which includes Ceph and ZFS
         machine = lab.start(spec)
         yield Node(machine, login, "root").wait_ssh(600), Workstation(lab, program, iso.path, login, machine)
 
@@ -172,17 +174,25 @@ def staying_iso(lab, built_iso, program, site, text):
 
 @pytest.mark.parametrize("firmware", ["bios", "uefi"])
 def test_ipxe_installs_with_the_stated_memory(lab, staying_iso, program, site, key, firmware):
+    """QEMU's NIC ROM is iPXE for BIOS, but only a driver for UEFI, which therefore starts iPXE from a CD."""
+    ipxe_cd = IPXE_ISO if firmware == "uefi" else None
+    if ipxe_cd and not os.path.exists(ipxe_cd):
+        pytest.skip(f"{ipxe_cd} is missing (apt install ipxe)")
     folder = pathlib.Path(lab.path("www"))
     output = subprocess.check_output(
         [program, "image", "netboot", "--recipe", "debian", staying_iso, folder], text=True
     )
     site.pages.update({f"/boot/{path.name}": path.read_bytes() for path in folder.iterdir()})
-    spec = small.spec(None, firmware)
-    spec.nics, spec.memory = 0, int(float(re.search(r"needs ([\d.]+) GiB", output)[1]) * 1024)
+    spec = small.spec(ipxe_cd, firmware)
+    stated = re.search(r"needs (?P<bios>[\d.]+) GiB of memory, or (?P<uefi>[\d.]+) GiB with UEFI", output)
+    spec.nics, spec.memory = 0, int(float(stated[firmware]) * 1024)
     network = f"user,id=net0,bootfile={site.url('/boot/boot.ipxe')},hostfwd=tcp:127.0.0.1:{spec.forwards[SSH]}-:22"
-    spec.extra = ["-netdev", network, "-device", "virtio-net-pci,netdev=net0,bootindex=9"]  # QEMU's NIC ROM is iPXE
+    spec.extra = ["-netdev", network, "-device", "virtio-net-pci,netdev=net0,bootindex=9"]
     machine = lab.start(spec)
-    check_live_ssh(lab, machine, site, key).ssh("(sleep 1; reboot -f) >/dev/null 2>&1 &")
+    live = check_live_ssh(lab, machine, site, key)
+    if ipxe_cd:
+        machine.eject()
+    live.ssh("(sleep 1; reboot -f) >/dev/null 2>&1 &")
     assert site.reports.wait_run_end(2, small.RUN_SECONDS, lab.trouble)["state"] == "done"
     assert site.asked("/boot/initrd.img") == 1
 

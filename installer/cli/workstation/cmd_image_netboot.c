@@ -76,9 +76,10 @@ static int publish(const rf_netboot *boot, const char *directory, const char *na
 static void summarize(const rf_netboot *boot, const char *directory, const struct rf_region *region, mode_t mode)
 {
     rf_autofree char *memory = rf_size_text_binary(rf_netboot_live_memory(boot, true));
+    rf_autofree char *uefi_memory = rf_size_text_binary(rf_netboot_uefi_memory(boot));
     printf("Wrote vmlinuz, initrd.img and boot.ipxe to %s.\n"
-           "Serve the directory by HTTP and chain boot.ipxe. The server needs %s of memory.\n",
-           directory, memory);
+           "Serve the directory by HTTP and chain boot.ipxe. The server needs %s of memory, or %s with UEFI.\n",
+           directory, memory, uefi_memory);
     if (!region->profile && !region->profile_url)
         puts("The ISO names no profile: run `set richtfest-arguments richtfest.profile=URL` in iPXE before chaining.");
     else

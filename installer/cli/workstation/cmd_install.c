@@ -144,7 +144,7 @@ static int run(struct rf_call *call, rf_error **err)
 const struct rf_subcommand rf_cmd_install = {
     RF_OPERATION("install", "[USER@]HOST PROFILE [--iso FILE] [--yes | --dry-run] [OPTION…]", run),
     .summary = "install a server over SSH, replacing its rescue system or OS by kexec",
-    .help = "The server needs x86-64 Linux, root or passwordless sudo, and about 1.3 GiB of available memory.\n"
+    .help = "The server needs x86-64 Linux, root or passwordless sudo, and about 1.9 GiB of available memory.\n"
             "Repeat the command to resume after an interruption.\n"
             "Exit status 1: the profile is invalid, expired or not signed as the ISO requires.\n"
             "Exit status 2: the server or ISO is unsuitable, or consent is missing; no disk was written.\n"
