@@ -1,8 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Every entry point of Richtfest. `make help` lists them.
 
+# The source is C23, and GCC 16 is its compiler. It must also compile with Debian 13's GCC 14, which builds the ISO's
+# program. Debian 12's own GCC lacks C23, so packages.txt names a substitute.
+STANDARD := -std=gnu23
+CLANG    := clang-22
 ifeq ($(origin CC),default)
-CC       := gcc
+CC       := $(or $(shell for cc in gcc gcc-14 $(CLANG); do \
+  $$cc $(STANDARD) -E -xc /dev/null >/dev/null 2>&1 && echo $$cc && break; done),no-c23-compiler)
+endif
+ifeq ($(CC),no-c23-compiler)
+CC        = $(error no C23 compiler found: install GCC 16, or run `make deps`)
 endif
 PKGS     := blkid fdisk libcurl yaml-0.1 libvirt libvirt-qemu jansson uuid libxml-2.0 libcrypto libssl libisofs-1 libidn2 libcrypt zlib
 BUILD    ?= build
@@ -20,7 +28,7 @@ LIBS     := $(shell pkg-config --libs $(PKGS) 2>/dev/null) -lpthread
 MAKEFLAGS += --no-print-directory --no-builtin-rules
 # Compiles by all processors, unless make was told how many (-j); what one compiler says stays together.
 PARALLEL  = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc) --output-sync=target)
-ALL_CFLAGS = -std=gnu11 $(CFLAGS) $(WARN) $(HARDEN) -MMD -MP
+ALL_CFLAGS = $(STANDARD) $(CFLAGS) $(WARN) $(HARDEN) -MMD -MP
 
 ROOMS    := base profiles raid postinstall image installer
 SOURCES  := $(sort $(shell find $(ROOMS) -name '*.c'))
@@ -36,11 +44,10 @@ TEST_ISO := $(BUILD)/test.iso
 LAB_ISO  := $(BUILD)/lab.iso
 RUN_ISO  := $(BUILD)/run.iso
 # The make variables of the sanitizer build, which serves the unit tests and `make lint`. Optimizing it would take
-# longer than running the tests. Only newer releases of clang check function pointer types in C, so none does here.
-# With position-independent programs, clang 14's runtime crashes on kernels that randomize 32 address bits.
-SANITIZE  := -fsanitize=address,undefined -fno-sanitize=function -fno-sanitize-recover=all
-SANITIZED := BUILD=$(BUILD)/asan CC=clang CFLAGS="-O0 -gline-tables-only $(SANITIZE)" HARDEN= \
-  LDFLAGS="-fuse-ld=lld -no-pie"
+# longer than running the tests.
+SANITIZE  := -fsanitize=address,undefined -fno-sanitize-recover=all
+SANITIZED := BUILD=$(BUILD)/asan CC=$(CLANG) CFLAGS="-O0 -gline-tables-only $(SANITIZE)" HARDEN= \
+  LDFLAGS=-fuse-ld=lld
 
 help:
 	@sed -n 's/^## //p' Makefile

@@ -6,7 +6,6 @@
 #include "base/core/problem.h"
 #include "profiles/yaml/reader.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_GUEST_BASE_PREFIX "base-" /* no recipe's file may begin with this: what all images stand on does */

@@ -6,8 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 /* Only the shared sections, in a form that does not depend on comments and layout. */
 char *rf_shared_extract(const char *profile);
 

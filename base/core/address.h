@@ -8,7 +8,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RF_SUBNET_FIRST_GUEST 10

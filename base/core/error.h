@@ -8,8 +8,6 @@
 
 #include "base/core/guard.h"
 
-#include <stdbool.h>
-
 /* What a failure means to the caller of the program: the exit codes of every command. */
 enum rf_code {
     RF_OK = 0,          /* done */

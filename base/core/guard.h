@@ -16,7 +16,7 @@
 /* Hands a guarded pointer on: yields its value and leaves NULL behind, so that the guard frees nothing. */
 #define RF_STEAL(pointer)                                                                                              \
     ({                                                                                                                 \
-        __typeof__(pointer) rf_stolen_ = (pointer);                                                                    \
+        typeof(pointer) rf_stolen_ = (pointer);                                                                        \
         (pointer) = NULL;                                                                                              \
         rf_stolen_;                                                                                                    \
     })
@@ -30,7 +30,7 @@
     {                                                                                                                  \
         release(*pointer);                                                                                             \
     }                                                                                                                  \
-    _Static_assert(1, "")
+    static_assert(true)
 
 static inline void rf_guard_free(void *pointer)
 {

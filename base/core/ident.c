@@ -5,7 +5,6 @@
 
 #include <crypt.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/random.h>
 #include <uuid/uuid.h>

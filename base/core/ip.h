@@ -2,8 +2,6 @@
 /* IPv4 and IPv6 addresses with a prefix length. All functions are pure. */
 #pragma once
 
-#include <stdbool.h>
-
 enum rf_family { RF_IPV4 = 1, RF_IPV6 = 2 }; /* bits, so that a set of families fits an unsigned */
 
 struct rf_ip {

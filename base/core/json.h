@@ -5,7 +5,6 @@
 #include "base/core/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 static inline void rf_guard_json(json_t **json)
 {

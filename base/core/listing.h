@@ -9,7 +9,6 @@
 #include "base/core/guard.h"
 
 #include <glob.h>
-#include <stdbool.h>
 
 struct rf_listing {
     const char *name; /* of the present entry, without its directory */

@@ -8,8 +8,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
-
 struct rf_lock {
     int fd;
     bool held; /* all zero: none, and letting it go does nothing */

@@ -9,7 +9,6 @@
 #include "base/core/guard.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Zeroed memory; the caller frees it. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/printable.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -8,8 +8,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
-
 /* Is it such a node, and the volume not there now? `root` is "" on a real one. */
 bool rf_private_locked(const char *root);
 

@@ -4,7 +4,6 @@
 #include "base/core/memory.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 #include <time.h>
 

@@ -2,8 +2,6 @@
 /* Application versions such as 34.0.4. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Whether `text` is one to four numbers with dots between them, and so no pre-release. False for NULL. */
 bool rf_version_is_final(const char *text);
 

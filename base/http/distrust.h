@@ -2,7 +2,6 @@
 /* Why a server's certificate was not accepted, and what a person does about it. */
 #pragma once
 
-#include <stdbool.h>
 #include <time.h>
 
 /* `verdict` is what OpenSSL says of the chain (X509_STORE_CTX_get_error(3)). */

@@ -164,8 +164,8 @@ static int transfer(struct work *work, const char *url, rf_error **err)
                                    .progress = tell,
                                    .data = work->env};
     if (rf_fetch_file(&fetch, work->fd, work->fault, err) < 0) {
-        if (work->download->unreachable && rf_error_code(*err) == RF_FAILED)
-            work->download->unreachable(work->download->data, url);
+        if (work->download->on_unreachable && rf_error_code(*err) == RF_FAILED)
+            work->download->on_unreachable(work->download->data, url);
         return -1;
     }
     return fsync(work->fd) < 0 ? fail_writing(work, err) : 0;

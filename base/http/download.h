@@ -19,7 +19,7 @@ struct rf_download {
     uint64_t heavy;          /* bytes from which on wrong content is not fetched again for a day; 0: 16 MiB */
     unsigned attempts;       /* per URL; 0: three */
     /* Called for a URL whose attempts all failed with a transient error; may be NULL. */
-    void (*unreachable)(void *data, const char *url);
+    void (*on_unreachable)(void *data, const char *url);
     void *data;
 };
 

@@ -164,7 +164,7 @@ static void tell_end(const struct reporter *self)
         warn("%zu event%s refused by the receiver and lost", self->refused, self->refused == 1 ? "" : "s");
 }
 
-__attribute__((noreturn)) static void report_loop(struct reporter *self)
+[[noreturn]] static void report_loop(struct reporter *self)
 {
     double deadline = 0;
     while (!self->ended || (rf_report_queue_head(self->queue) && rf_now() < deadline)) {
@@ -223,8 +223,7 @@ static void close_others(int pipe)
 
 /* The child outlives its parent on purpose, and signals meant for the foreground job do not end it: it ends by itself,
  * `flush_seconds` after the pipe has ended. */
-__attribute__((noreturn)) static void become_reporter(const char *url, const char *spool, unsigned flush_seconds,
-                                                      int pipe)
+[[noreturn]] static void become_reporter(const char *url, const char *spool, unsigned flush_seconds, int pipe)
 {
     setsid();
     prctl(PR_SET_NAME, "richtfest-rep");

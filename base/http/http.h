@@ -4,7 +4,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_HTTP_BODY_MAX (256U << 10) /* bytes that are kept of an answer; the rest is read and dropped */

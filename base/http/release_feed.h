@@ -12,8 +12,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 typedef struct rf_feed rf_feed;
 
 /* Whether that recipe follows its publisher. */

@@ -32,8 +32,8 @@ static const char **environment(const char *const *additions, const char *withou
     return env;
 }
 
-__attribute__((noreturn)) static void execute(const struct rf_child_command *command, const char **env, int in, int out,
-                                              int log, pid_t parent)
+[[noreturn]] static void execute(const struct rf_child_command *command, const char **env, int in, int out, int log,
+                                 pid_t parent)
 {
     /* Without a terminal, ssh cannot stop at a prompt. setsid(2) would also leave the caller's scheduling group. */
     setpgid(0, 0);

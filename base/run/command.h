@@ -8,7 +8,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A NULL-terminated argv in place: RF_ARGV("mdadm", "--stop", device). */

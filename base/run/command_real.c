@@ -48,8 +48,8 @@ static void redirect(int from, int to)
 }
 
 /* Between fork and exec, where other threads may hold any lock: only async-signal-safe calls (signal-safety(7)). */
-__attribute__((noreturn)) static void become(const struct rf_command *command, char **env, int in, int out, int err,
-                                             int report, pid_t parent)
+[[noreturn]] static void become(const struct rf_command *command, char **env, int in, int out, int err, int report,
+                                pid_t parent)
 {
     setpgid(0, 0);
     prctl(PR_SET_PDEATHSIG, SIGKILL);

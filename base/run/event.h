@@ -12,7 +12,6 @@
 #include "base/core/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum rf_state { RF_STARTED, RF_PROGRESS, RF_DONE, RF_SKIPPED, RF_STATE_FAILED, RF_WAITING };

@@ -6,7 +6,6 @@
 
 #include <endian.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Offsets in boot.img (GRUB_BOOT_MACHINE_* in include/grub/i386/pc/boot.h). */

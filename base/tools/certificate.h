@@ -7,7 +7,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 enum rf_certificate_kind {

@@ -4,8 +4,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 /* Such as "ONLINE", "DEGRADED" or "SUSPENDED"; NULL unless it is imported. Never hangs. */
 char *rf_zpool_state(const char *pool);
 

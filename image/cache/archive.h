@@ -8,7 +8,6 @@
 #include "base/run/command.h"
 #include "image/cache/cache.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 struct rf_archive {

@@ -7,7 +7,6 @@
 
 #include "base/core/problem.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -194,7 +194,7 @@ static int download_pinned(struct attempt *attempt, const char *url, rf_error **
                                          .pause_max = PAUSE_MAX,
                                          .seconds = ATTEMPTS * TRANSFER_SECONDS,
                                          .attempts = ATTEMPTS,
-                                         .unreachable = mark_dead,
+                                         .on_unreachable = mark_dead,
                                          .data = attempt->store};
     enum rf_fetch_fault fault;
     rf_autofree char *shown = rf_url_public(url);

@@ -8,8 +8,6 @@
 #include "base/core/error.h"
 #include "image/cache/key.h"
 
-#include <stdbool.h>
-
 struct rf_piece {
     char *name; /* "node-root"; of letters, digits, "-" and "." */
     struct rf_key key;

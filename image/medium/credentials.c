@@ -5,7 +5,6 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { TOKEN_MAX = 8192 };

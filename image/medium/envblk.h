@@ -7,7 +7,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_ENVBLK_SIZE 1024

@@ -8,8 +8,6 @@
 #include "base/run/event.h"
 #include "base/run/step.h"
 
-#include <stdbool.h>
-
 #define RF_KERNEL_ARGUMENTS_MAX 512
 
 /* Exactly one of profile_url, profile and reset; whatever else is not given is taken out. */

@@ -9,7 +9,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RF_MEDIUM_MANIFEST_FILE "/richtfest/manifest.json" /* all paths count from the medium's top */

@@ -18,7 +18,7 @@ enum {
     DIGEST_LENGTH = 32,
     NEWLINE_AT = RF_REGION_HEADER - 1,
 };
-_Static_assert(DIGEST_AT + DIGEST_LENGTH + 2 <= RF_REGION_HEADER, "the header's fields fit");
+static_assert(DIGEST_AT + DIGEST_LENGTH + 2 <= RF_REGION_HEADER, "the header's fields fit");
 
 void rf_region_clear(struct rf_region *region)
 {

@@ -24,7 +24,6 @@
 #include "base/core/error.h"
 #include "base/core/ident.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_REGION_FILE "/richtfest/custom.json"

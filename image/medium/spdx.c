@@ -5,7 +5,6 @@
 #include "image/medium/image.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define UNKNOWN "NOASSERTION"

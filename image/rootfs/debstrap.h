@@ -4,7 +4,6 @@
 
 #include "base/run/step.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 /* The options that every mmdebstrap of ours has, then `packages`, hooks and the rest. */

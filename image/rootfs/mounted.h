@@ -9,7 +9,6 @@
 #include "base/run/step.h"
 #include "image/rootfs/sandbox.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rf_mounted {

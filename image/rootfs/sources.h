@@ -4,7 +4,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 #define RF_DEBIAN_ARCHIVE "http://deb.debian.org/debian"

@@ -4,7 +4,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <time.h>

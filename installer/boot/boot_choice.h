@@ -17,8 +17,6 @@
 #include "base/core/ident.h"
 #include "base/core/paths.h"
 
-#include <stdbool.h>
-
 #define RF_ROOTS_DIR "roots"                    /* in the system volume's top level */
 #define RF_TRIAL_ENV "/EFI/richtfest/trial.env" /* on each ESP: GRUB's environment block */
 #define RF_TRIAL_TRIES 3                        /* boots that a root on trial has */

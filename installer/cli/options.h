@@ -5,7 +5,6 @@
 #include "base/core/error.h"
 #include "base/run/argv.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct rf_option {

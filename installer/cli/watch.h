@@ -5,7 +5,6 @@
 #include "base/core/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct rf_watch {
     /* The answer (the watch owns it), or NULL and an error. Runs in a thread of its own, never twice at a time. */

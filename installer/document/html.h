@@ -8,8 +8,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 enum rf_language { RF_ENGLISH, RF_GERMAN };
 
 struct rf_html {

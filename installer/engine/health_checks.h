@@ -4,8 +4,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 /* What a check has found in one item. */
 struct rf_finding {
     char *message;  /* NULL: nothing. No figure in it changes by itself, because a changed message is sent again. */

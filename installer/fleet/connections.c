@@ -27,7 +27,7 @@ static void disconnect_all(const char *directory)
 }
 
 /* ssh puts each connection into a daemon, which no signal for this command reaches. */
-__attribute__((noreturn)) static void close_after(int pipe, const char *directory)
+[[noreturn]] static void close_after(int pipe, const char *directory)
 {
     const int nothing = open("/dev/null", O_RDWR);
     char byte;

@@ -6,8 +6,6 @@
 #include "base/run/argv.h"
 #include "installer/fleet/connections.h"
 
-#include <stdbool.h>
-
 struct rf_fleet_node {
     char *id;   /* the file's name if its profile is invalid */
     char *host; /* node.hostname, or the endpoint of a member without a file of its own */

@@ -5,7 +5,6 @@
 #include "base/core/printable.h"
 
 #include <fnmatch.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { INCIDENTS_MAX = 500 };

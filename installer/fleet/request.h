@@ -6,7 +6,6 @@
 #include "base/core/ident.h"
 #include "base/core/json.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 #define RF_FLEET_FORMAT 1

@@ -7,8 +7,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
-
 #define RF_SSH_LOST 255 /* ssh's exit status if the connection failed */
 
 struct rf_ssh {

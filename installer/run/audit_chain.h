@@ -5,8 +5,6 @@
 #include "base/core/digest.h"
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 #define RF_AUDIT_ACKNOWLEDGED "gap-acknowledged" /* the action of an entry whose "gaps" lists the ids that it covers */
 #define RF_AUDIT_LINK "{\"previous\":\"%s\",\"number\":%lld"
 #define RF_AUDIT_ROTATE_BYTES (4 << 20)

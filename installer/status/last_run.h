@@ -8,8 +8,6 @@
 #include "base/core/json.h"
 #include "base/run/event.h"
 
-#include <stdbool.h>
-
 /* Notes the steps that fail, and writes `path` (0600, atomically) when the run comes to its end, well or not. A run that is killed writes
  * nothing: the one before it counts. Where the file can't be written, it is removed and that is said on standard error. */
 rf_sink *rf_sink_last_run(const char *path);

@@ -45,7 +45,7 @@ static const char *assigned_value(const char *line)
 /* users.oath: TYPE USER PIN SEED, and then counters. */
 static const char *oath_seed(const char *line)
 {
-    static _Thread_local char seed[256];
+    static thread_local char seed[256];
     return sscanf(line, "%*s %*s %*s %255s", seed) == 1 ? seed : "";
 }
 

@@ -3,7 +3,6 @@
 
 #include "base/core/memory.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define BLANK " \t"

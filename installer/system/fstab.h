@@ -3,8 +3,6 @@
  * ISO, and come along into a new root. */
 #pragma once
 
-#include <stdbool.h>
-
 #define RF_FSTAB_FILE "/etc/fstab"
 
 /* Mount points, "/backup, /srv/share", without devices and options, which may hold passwords; NULL: there is none. */

@@ -9,8 +9,6 @@
 #include "base/run/step.h"
 #include "raid/disk/layout.h"
 
-#include <stdbool.h>
-
 /* Before a root's fstab gets rf_private_mounts: as long as a folder is not on the volume, which is mounted in `state`, nothing can be mounted or made in its place. Nor is an
  * empty one there, where `state` or `root` still has its files. */
 int rf_private_reserve(const char *state, const char *root, rf_error **err);

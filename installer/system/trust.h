@@ -10,8 +10,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
-
 /* The region's PEM; NULL where it holds none, or where `medium` has no region. The caller frees it. RF_BAD_PROFILE: damaged. */
 int rf_trust_read(const char *medium, char **ret_pem, rf_error **err);
 

@@ -7,7 +7,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

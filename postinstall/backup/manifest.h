@@ -5,7 +5,6 @@
 #include "base/core/json.h"
 #include "profiles/schema/profile.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RF_BACKUP_FORMAT 1

@@ -31,7 +31,7 @@
 
 /* Loaded on demand: the same program runs on workstations and in rescue systems, which lack the library. */
 struct rf_nbd {
-#define MEMBER(name) __typeof__(nbd_##name) *name;
+#define MEMBER(name) typeof(nbd_##name) *name;
     FUNCTIONS(MEMBER)
     struct nbd_handle *handle;
     uint64_t size;

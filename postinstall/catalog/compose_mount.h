@@ -2,8 +2,6 @@
 /* What a bind mount of a compose file expects to find, judged by its paths. */
 #pragma once
 
-#include <stdbool.h>
-
 enum rf_compose_mount {
     RF_COMPOSE_DATA, /* a directory that may start empty */
     RF_COMPOSE_FILE,

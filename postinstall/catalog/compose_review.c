@@ -7,7 +7,6 @@
 #include "postinstall/catalog/compose_mount.h"
 #include "postinstall/catalog/compose_variables.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <yaml.h>
 

@@ -8,7 +8,6 @@
 #include "base/core/guard.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define RF_COMPOSE_UNKNOWN "\x01" /* stands for a value that only the guest knows */
 

@@ -8,7 +8,6 @@
 #include "profiles/values/spelling.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct rf_setting_type;

@@ -11,7 +11,7 @@
 #define BLUESTORE "bluestore block device\n" /* then the OSD's UUID */
 
 enum { LABEL_BYTES = 4096, MAGIC_BYTES = sizeof(BLUESTORE) - 1 };
-_Static_assert(sizeof(BLUESTORE) == sizeof(RF_POOL_UNUSED), "both labels have the UUID at one place");
+static_assert(sizeof(BLUESTORE) == sizeof(RF_POOL_UNUSED), "both labels have the UUID at one place");
 
 struct osd {
     char *device, *id, *directory;

@@ -4,7 +4,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RF_SNAPSHOT_REFUSAL                                                                                            \

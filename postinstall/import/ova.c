@@ -16,7 +16,7 @@ struct header {
     char name[100], ownership[24], size[12], time[12], checksum[8], type, link[100];
     char magic[8], names_and_device[80], prefix[155], padding[12];
 };
-_Static_assert(sizeof(struct header) == BLOCK, "a header is one block");
+static_assert(sizeof(struct header) == BLOCK, "a header is one block");
 
 struct reader {
     int fd;

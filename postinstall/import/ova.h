@@ -4,8 +4,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 /* Whether the file starts with a tar header. */
 bool rf_ova_detect(const char *path);
 

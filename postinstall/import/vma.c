@@ -44,7 +44,7 @@ struct extent {
     struct entry entries[EXTENT_CLUSTERS];
 };
 
-_Static_assert(sizeof(struct header) == 12288 && sizeof(struct extent) == 512, "the format's sizes");
+static_assert(sizeof(struct header) == 12288 && sizeof(struct extent) == 512, "the format's sizes");
 
 struct rf_vma {
     int fd;

@@ -6,8 +6,6 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/probe/agent.h"
 
-#include <stdbool.h>
-
 /* Pauses the domain once and clones `disks` (from rf_domain_disks, each with a path) into nameless files in
  * `directory`, or in a disk's own pool. `ret_clones` gets a descriptor or -1 for each; the caller closes them,
  * also after a failure. */

@@ -5,8 +5,6 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/lifecycle.h"
 
-#include <stdbool.h>
-
 static json_int_t value_of(const virDomainStatsRecord *record, const char *name)
 {
     unsigned long long value = 0;

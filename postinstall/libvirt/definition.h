@@ -10,7 +10,6 @@
 #include "postinstall/libvirt/firmware.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The caller owns the result, which may hold a console password. */
 json_t *rf_definition_read(rf_libvirt *libvirt, const char *name, rf_error **err);

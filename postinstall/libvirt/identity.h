@@ -4,7 +4,6 @@
 
 #include "postinstall/libvirt/libvirt.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define RF_DOMAIN_NAMESPACE "urn:richtfest:guest:1"

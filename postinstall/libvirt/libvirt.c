@@ -10,7 +10,6 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -131,7 +130,7 @@ int rf_domain_active(virDomainPtr domain, rf_error **err)
     return active;
 }
 
-static _Thread_local struct {
+static thread_local struct {
     int code;
     char message[4096];
 } saved;

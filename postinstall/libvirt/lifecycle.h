@@ -4,7 +4,6 @@
 
 #include "postinstall/libvirt/libvirt.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rf_domain_status {

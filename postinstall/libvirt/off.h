@@ -7,8 +7,6 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
 
-#include <stdbool.h>
-
 enum rf_off {
     RF_OFF_RUNS,
     RF_OFF_SHUT, /* somebody shut it down, from inside or outside: it stays so until a person, or the node's next boot, starts it */

@@ -11,7 +11,7 @@
 
 static int set_up(const char *device, bool up, rf_error **err)
 {
-    struct ifreq request = {0};
+    struct ifreq request = {};
     snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", device);
     rf_autofd int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || ioctl(fd, SIOCGIFFLAGS, &request) < 0)

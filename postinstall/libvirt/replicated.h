@@ -7,7 +7,6 @@
 #include "postinstall/model/replica.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -4,8 +4,6 @@
 
 #include "postinstall/libvirt/libvirt.h"
 
-#include <stdbool.h>
-
 /* The path of an image that the snapshot was taken of, and that is gone or no longer has it. The caller frees it. NULL
  * if there is none, or if that is unknown. */
 char *rf_snapshot_lacking_disk(virDomainSnapshotPtr snapshot);

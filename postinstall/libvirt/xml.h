@@ -7,7 +7,6 @@
 #include "base/core/error.h"
 
 #include <libxml/tree.h>
-#include <stdbool.h>
 
 RF_GUARD(xmlDoc, xmlFreeDoc);
 #define rf_autoxml RF_CLEANUP(rf_guard_xmlDoc)

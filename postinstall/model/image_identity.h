@@ -6,8 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 struct rf_image_identity {
     char text[48]; /* "" if unknown */
 };

@@ -21,7 +21,7 @@ union header {
         uint32_t version;
         uint64_t backing_offset;
     };
-    _Alignas(BLOCK) char bytes[BLOCK];
+    alignas(BLOCK) char bytes[BLOCK];
 };
 
 char *rf_restoring_socket(const char *snapshot, size_t index)
@@ -40,7 +40,7 @@ static bool read_header(const char *path, union header *header)
 
 char *rf_restoring_image(const char *path)
 {
-    union header header = {0};
+    union header header = {};
     const uint64_t offset = read_header(path, &header) ? be64toh(header.backing_offset) : 0;
     if (!offset || offset > BLOCK - strlen(PREFIX) - ID_DIGITS ||
         memcmp(header.bytes + offset, PREFIX, strlen(PREFIX)) != 0)

@@ -12,7 +12,6 @@
 #pragma once
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Milliseconds since 1970, but later than `at` of `previous`, which may be NULL. */
 json_int_t rf_entry_next_time(const json_t *previous);

@@ -9,7 +9,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 #define RF_ALERT_REMINDER_SECONDS (24 * 3600)

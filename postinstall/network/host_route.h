@@ -4,8 +4,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 /* Adds or removes one route. Repeatable; does nothing while the bridge is absent or down. */
 int rf_host_route_set(const char *address, bool present, rf_error **err);
 

@@ -5,8 +5,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 #define RF_ROWS_GROUPS 20000
 #define RF_ROWS_VALUES 1000000
 #define RF_ROWS_VALUE_BYTES 2048 /* unless it is a list */

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Whether a name is distinguished, as opposed to plain. */
 bool rf_dn_is(const char *text);

@@ -7,8 +7,6 @@
 
 #include "postinstall/probe/agent.h"
 
-#include <stdbool.h>
-
 enum rf_health {
     RF_HEALTH_WAITING, /* not yet; asking again may help */
     RF_HEALTH_OK,

@@ -7,7 +7,6 @@
 #include <endian.h>
 #include <errno.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define COPIED (UINT64_C(1) << 63) /* in an L1 or L2 entry: the cluster's refcount is 1 */
@@ -27,7 +26,7 @@ union header {
         uint64_t snapshots_offset, incompatible, compatible, autoclear;
         uint32_t refcount_order;
     };
-    _Alignas(BLOCK) char bytes[BLOCK];
+    alignas(BLOCK) char bytes[BLOCK];
 };
 
 /* The L1 table or the refcount table, whose entries point to blocks of one cluster. */
@@ -244,7 +243,7 @@ static bool is_plain(const union header *header)
 
 rf_qcow2 *rf_qcow2_open(int fd, uint64_t bytes, rf_error **err)
 {
-    union header header = {.bytes = {0}};
+    union header header = {};
     if (read_block(fd, &header, BLOCK, 0, err) < 0)
         return NULL;
     if (!is_plain(&header)) {

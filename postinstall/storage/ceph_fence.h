@@ -7,8 +7,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 /* {VOLUME: true} for those assigned to this node alone. The caller owns it. */
 json_t *rf_ceph_assigned(const json_t *pool, rf_error **err);
 

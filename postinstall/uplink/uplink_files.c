@@ -17,7 +17,7 @@ enum { TEXT_MAX = 65536 };
 #define LINK_PATHS(index)                                                                                              \
     LINK(index, RF_LINK_NETDEV, "-vlan.netdev"), LINK(index, RF_LINK_VLAN, "-vlan.network"),                           \
         LINK(index, RF_LINK_NIC, ".network")
-_Static_assert(RF_LINKS_MAX == 4, "each link needs its paths");
+static_assert(RF_LINKS_MAX == 4, "each link needs its paths");
 
 /* networkd uses the first file, in lexical order, that matches an interface. */
 static const char *const paths[RF_UPLINK_FILES] = {

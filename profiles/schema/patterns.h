@@ -4,7 +4,6 @@
 
 #include "profiles/values/spelling.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_OPEN_RECIPE "recipe" /* in lan.open: all ports of the guest's recipe */

@@ -10,7 +10,6 @@
 #include "profiles/schema/upkeep.h"
 #include "profiles/yaml/include.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RF_PROFILE_MAX (1U << 20) /* bytes: a larger profile is rejected */

@@ -2,7 +2,6 @@
 /* The profile's settings for updates, monitoring and administrative access. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_SOURCE_VPN "vpn"

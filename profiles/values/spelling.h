@@ -6,7 +6,6 @@
 #pragma once
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Each returns the canonical form of a text, or the text as it is; the caller frees it. */
 typedef char *rf_respell(const char *text);

@@ -2,8 +2,6 @@
 /* SSH public keys as they stand in a .pub file (RFC 4253, 6.6; sshd(8), AUTHORIZED_KEYS FILE FORMAT). No message shows the key. */
 #pragma once
 
-#include <stdbool.h>
-
 #define RF_RFC4716_BEGIN "---- BEGIN SSH2 PUBLIC KEY ----"
 
 /* The line of a .pub file for a key with other white space between its fields, or in the format of RFC 4716, as

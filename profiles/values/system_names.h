@@ -2,8 +2,6 @@
 /* The accounts and groups that Debian and the packages of the node and the shipped guests create. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Whether no admin has ever been allowed this name. */
 bool rf_is_system_account(const char *name);
 

@@ -4,7 +4,6 @@
 
 #include "base/core/memory.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,6 @@
 /* Characters that word processors and web pages put into a text, and that pass for ASCII or cannot be seen. */
 #pragma once
 
-#include <stdbool.h>
-
 enum rf_lookalike_kind { RF_LOOKS_BLANK, RF_LOOKS_QUOTE, RF_LOOKS_DASH };
 
 struct rf_lookalike {

@@ -4,7 +4,6 @@
 
 #include "base/core/guard.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum rf_node_kind { RF_NODE_TEXT, RF_NODE_LIST, RF_NODE_MAP };

@@ -3,7 +3,6 @@
 #include "profiles/yaml/suggest.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -4,8 +4,6 @@
 
 #include "base/core/problem.h"
 
-#include <stdbool.h>
-
 /* Longer values are cut in messages. */
 #define RF_SHOWN_MAX 60
 

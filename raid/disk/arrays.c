@@ -7,7 +7,6 @@
 #include "raid/disk/grub_mask.h"
 #include "raid/inventory/inventory.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* The kernel's Documentation/admin-guide/md.rst names the attributes. */

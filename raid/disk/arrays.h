@@ -4,8 +4,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
-
 /* [{"name", "level", "size", "members", "working", "state", "in_sync": ["sdd3"], "spares": ["sdc3"], "onto": ["sdb3"], "failed": ["sda3"], "patchy": ["sda3"]?,
  * "resync": {"action", "percent", "speed", "seconds_left", "waits"}?}], from /sys/block/md* below `sysroot` ("" on a node). `state` is "clean", "growing" (a reshape), "rebuilding", "degraded",
  * "degraded on purpose" (no more than `missing` members are away: the profile says that they are), "inactive" or "broken". `onto` are the partitions that

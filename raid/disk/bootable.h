@@ -8,8 +8,6 @@
 
 #include "raid/disk/layout.h"
 
-#include <stdbool.h>
-
 #define RF_ATTRIBUTE_BOOTABLE (UINT64_C(1) << 2)
 
 /* The mark on the first partition that a disk has. A pool's disk boots nothing, so it uses a bit of the partition

@@ -26,7 +26,7 @@ static int open_direct(const char *device, int flags)
 
 static int read_mask(const char *device, rf_error **err)
 {
-    _Alignas(BLOCK) char block[BLOCK];
+    alignas(BLOCK) char block[BLOCK];
     rf_autofd int fd = open_direct(device, O_RDONLY);
     const ssize_t size = fd < 0 ? -1 : pread(fd, block, BLOCK, 0);
     if (size != BLOCK)
@@ -41,7 +41,7 @@ bool rf_grub_masked(const char *device)
 
 int rf_grub_mask_set(const char *device, bool masked, rf_error **err)
 {
-    _Alignas(BLOCK) char block[BLOCK] = {0};
+    alignas(BLOCK) char block[BLOCK] = {0};
     const int current = read_mask(device, err);
     if (current < 0 || current == masked)
         return current < 0 ? -1 : 0;

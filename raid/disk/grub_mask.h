@@ -11,8 +11,6 @@
 
 #include "base/core/error.h"
 
-#include <stdbool.h>
-
 /* False if the partition has no mask or cannot be read. */
 bool rf_grub_masked(const char *device);
 

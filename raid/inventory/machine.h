@@ -7,7 +7,6 @@
 
 #include "base/core/json.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RF_MACHINE_FORMAT 1

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdckdint.h>
 #include <unistd.h>
 
 /* struct mdp_superblock_1 of the kernel's include/uapi/linux/raid/md_p.h, little endian: bytes from its start. */
@@ -71,7 +72,7 @@ static void fill_xfs(const unsigned char *head, struct rf_signature *signature)
     uint64_t blocks, size;
     memcpy(&block, head + XFS_BLOCK_SIZE, sizeof(block));
     memcpy(&blocks, head + XFS_BLOCKS, sizeof(blocks));
-    if (!__builtin_mul_overflow(be64toh(blocks), (uint64_t)be32toh(block), &size) && size <= INT64_MAX)
+    if (!ckd_mul(&size, be64toh(blocks), (uint64_t)be32toh(block)) && size <= INT64_MAX)
         signature->size = size;
 }
 

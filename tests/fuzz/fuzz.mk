@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # `make fuzz`. Only the parsers are instrumented; everything else is linked from the ordinary library.
 FUZZ_BUILD    := $(BUILD)/fuzz
-FUZZ_CC       ?= clang
+FUZZ_CC       ?= $(CLANG)
 FUZZ_FLAGS    := -O1 -gline-tables-only -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 FUZZ_TARGETS  := $(or $(TARGET),$(patsubst tests/fuzz/fuzz_%.c,%,$(wildcard tests/fuzz/fuzz_*.c)))
 FUZZ_PROGRAMS := $(FUZZ_TARGETS:%=$(FUZZ_BUILD)/tests/fuzz/fuzz_%)
@@ -24,7 +24,7 @@ fuzz-build: $(FUZZ_PROGRAMS)
 $(FUZZ_BUILD)/%.o: %.c
 	@mkdir -p $(@D)
 	@echo "  CC -c $< (fuzz)"
-	@$(FUZZ_CC) $(CPPFLAGS) -std=gnu11 $(WARN) $(FUZZ_FLAGS) -fsanitize=fuzzer-no-link -MMD -MP -c $< -o $@
+	@$(FUZZ_CC) $(CPPFLAGS) $(STANDARD) $(WARN) $(FUZZ_FLAGS) -fsanitize=fuzzer-no-link -MMD -MP -c $< -o $@
 
 $(FUZZ_BUILD)/postinstall/catalog/user_data.o: $(USER_DATA)
 

@@ -37,9 +37,9 @@ def why_not() -> str | None:
 
 
 def build_render(folder: pathlib.Path) -> pathlib.Path:
-    flags = run("make", "-s", "-C", TOP, "--eval=flags: ; @echo $(CPPFLAGS) $(LIBS)", "flags").stdout
-    subprocess.run(["gcc", "-o", folder / "render", "tests/network/render.c", LIBRARY, *shlex.split(flags)], cwd=TOP,
-                   check=True)
+    words = run("make", "-s", "-C", TOP, "--eval=flags: ; @echo $(CC) $(STANDARD) $(CPPFLAGS) $(LIBS)", "flags").stdout
+    compiler, *flags = shlex.split(words)
+    subprocess.run([compiler, "-o", folder / "render", "tests/network/render.c", LIBRARY, *flags], cwd=TOP, check=True)
     return folder / "render"
 
 

@@ -188,7 +188,7 @@ static const struct question {
     {"Email addresses for alerts", .usual = "none"},
     {"Mail server for the alerts ([USER@]HOST:PORT)", .applies = has_alerts, .if_missing = "alerts need a mail server"},
 };
-_Static_assert(RF_COUNT(questions) + 1 == RF_COUNT(known), "each question has an option");
+static_assert(RF_COUNT(questions) + 1 == RF_COUNT(known), "each question has an option");
 
 struct interview {
     answers accepted;

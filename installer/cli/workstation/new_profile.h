@@ -6,8 +6,6 @@
 #include "profiles/schema/profile.h"
 #include "profiles/yaml/node.h"
 
-#include <stdbool.h>
-
 /* A member that is NULL gets a valid placeholder, so that the answers can be validated one at a time. */
 struct rf_new_answers {
     const char *hostname, *id, *timezone, *admin;

@@ -8,7 +8,6 @@
 
 #include "postinstall/libvirt/libvirt.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rf_pull_job {

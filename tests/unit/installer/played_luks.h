@@ -25,7 +25,7 @@ static inline void played_luks_text(const char *array, off_t at, const char *tex
 /* Nothing is on it any more. */
 static inline json_t *played_luks_format(const char *array, const char *uuid)
 {
-    static const char magic[8] = "LUKS\xba\xbe\0\2";
+    static const char magic[8] = {'L', 'U', 'K', 'S', '\xba', '\xbe', 0, 2};
     char block[512] = "";
     memcpy(block, magic, sizeof(magic));
     rf_autofd int fd = open(array, O_WRONLY | O_CLOEXEC);

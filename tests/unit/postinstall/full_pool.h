@@ -3,7 +3,6 @@
 #pragma once
 
 #include <dlfcn.h>
-#include <stdbool.h>
 #include <sys/statvfs.h>
 
 static inline bool *full_pool(void)

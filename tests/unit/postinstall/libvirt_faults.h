@@ -7,7 +7,6 @@
 
 #include <dlfcn.h>
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 struct faults {
     bool lookup, active, state;

@@ -41,12 +41,12 @@ cluster: {{id: n1, nodes: [{{id: n1, endpoint: 192.0.2.1}}, {{id: n2, endpoint: 
 def build_helper(name: str, program: str, folder: pathlib.Path) -> pathlib.Path:
     """Links NAME.c of this directory with the library that `program` was made from."""
     tree = source_tree(program)
-    flags = subprocess.run(["make", "-s", "--eval=flags: ; @echo $(CPPFLAGS) $(LIBS)", "flags"], cwd=tree,
-                           check=True, stdout=subprocess.PIPE, text=True).stdout
+    words = subprocess.run(["make", "-s", "--eval=flags: ; @echo $(CC) $(STANDARD) $(CPPFLAGS) $(LIBS)", "flags"],
+                           cwd=tree, check=True, stdout=subprocess.PIPE, text=True).stdout
+    compiler, *flags = shlex.split(words)
     source = tree / f"tests/lab/richtfest_lab/nodes/{name}.c"
     library = pathlib.Path(program).with_name("librichtfest.a")
-    subprocess.run([host.need("gcc", "gcc"), "-o", folder / name, source, library, *shlex.split(flags)],
-                   cwd=tree, check=True)
+    subprocess.run([compiler, "-o", folder / name, source, library, *flags], cwd=tree, check=True)
     return folder / name
 
 

@@ -20,7 +20,7 @@ static void a_stopped_controller_blocks_no_member_and_leaks_no_slot(void **state
     (void)state;
     DEFINED(fixture, fixture_guests);
     struct rf_node_guest member = fixture.model->guests[0], controller = member;
-    __typeof__(*member.asked) absent = {.name = "absent"};
+    typeof(*member.asked) absent = {.name = "absent"};
     controller.asked = &absent;
     member.directory = &controller;
     assert_int_equal(rf_step_start_early.probe(&fixture.env, &member, NULL), RF_PROBE_TODO);
