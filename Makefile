@@ -201,8 +201,13 @@ lint-now:
 	$(MAKE) $(PARALLEL) $(SANITIZED) docs-check
 
 ## make lint-new  ruff, shellcheck, mypy, eslint, tsc and the layout rules on the files not in tests/lint/exempt.txt
-lint-new:
+lint-new: $(BUILD)/lint/installed
 	$(PYTHON) tests/lint/new_files.py
+
+$(BUILD)/lint/installed: $(addprefix tests/lint/,package.json package-lock.json eslint.config.js)
+	install -D -m 0644 -t $(@D) $^
+	npm ci --prefix $(@D) --engine-strict --ignore-scripts --no-audit --no-fund
+	touch $@
 
 ## make format    rewrites the sources as clang-format wants them
 format:

@@ -17,6 +17,7 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = os.environ.get("BUILD", "build")
+NPM_PROGRAMS = f"{BUILD}/lint/node_modules/.bin"  # installed by `make lint-new`
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".js": "javascript"}
 GUEST_LIBRARY = "image/data/guest-root/usr/lib/richtfest"
 MYPY = [
@@ -58,8 +59,8 @@ def checks(paths: list[Path]) -> Iterator[tuple[list[str], list[Path]]]:
     for directory in sorted({path.parent for path in sources}):  # module names are unique only within one
         yield MYPY, [path for path in sources if path.parent == directory]
     javascript = [path for path in paths if language(path) == "javascript"]
-    yield ["eslint", "--format=unix", "--no-eslintrc", "--config", "tests/lint/eslintrc.json"], javascript
-    yield ["tsc", "--project"], [Path("tests/lint/tsconfig.json")]
+    yield [f"{NPM_PROGRAMS}/eslint", "--config", f"{BUILD}/lint/eslint.config.js"], javascript
+    yield [f"{NPM_PROGRAMS}/tsc", "--project"], [Path("tests/lint/tsconfig.json")]
     yield ["clang-format", "--dry-run", "-Werror"], c
     yield [sys.executable, "tests/lint/rooms.py"], c + python + shell + javascript
 
@@ -67,7 +68,6 @@ def checks(paths: list[Path]) -> Iterator[tuple[list[str], list[Path]]]:
 def main() -> int:
     os.chdir(TOP)
     os.environ["MYPYPATH"] = GUEST_LIBRARY
-    os.environ["NODE_PATH"] = "/usr/share/nodejs"  # only Debian's own build of Node.js looks there
     exempt = set(Path("tests/lint/exempt.txt").read_text(encoding="utf-8").splitlines())
     paths = sorted(path for path in all_files() if str(path) not in exempt and language(path))
     commands = [[*command, *map(str, files)] for command, files in checks(paths) if files]
