@@ -70,8 +70,8 @@ def test_the_plan_fetches_before_it_makes_the_disk():
     assert not any("Disable cloud-init" in step for step in steps)  # whose agent should do it?
 
 
-def test_the_iso_has_no_image_for_it():
-    done = subprocess.run([PROGRAM, "image", "build", "--recipe", "image", "--output", "/nonexistent/x.iso"], cwd=TOP,
-                          capture_output=True, text=True, timeout=60)
+def test_the_iso_has_no_image_for_it(tmp_path):
+    done = subprocess.run([PROGRAM, "image", "build", "--recipe", "image", "--output", "/nonexistent/x.iso",
+                           "--cache", tmp_path], cwd=TOP, capture_output=True, text=True, timeout=60)
     assert done.returncode in (2, 64)  # 2: this machine lacks something, before recipes are looked at
     assert done.returncode == 2 or "there is no recipe 'image' with an image" in done.stdout + done.stderr
