@@ -196,6 +196,9 @@ class Kills:
         self.name, self.disks = f"{self.shape}, a disk replaced", ()
         if self.table.is_complete(shape=self.name, how=self.how):
             return
+        # A parity array that loses a disk during the resync after a power cut is both dirty and degraded.
+        self.finish()
+        self.bench.wait_filled()
         self.lose_a_disk()
         self.show(self.points(self.bench.left(self.text)), self.lose_a_disk)
 
