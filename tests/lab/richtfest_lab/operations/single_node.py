@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The model test on the node of pool_bench.py, whose pool is real. Steps that need a second node do not apply."""
 
+from richtfest_lab.benches.container import MANUAL
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations.model import Model
 from richtfest_lab.operations.remote_node import RemoteNode
@@ -10,6 +11,11 @@ HOST_KEYS = """install -d -m 700 /var/lib/richtfest/ssh; cd /var/lib/richtfest/s
 for type in ed25519 ecdsa; do
     test -e ssh_host_${type}_key || ssh-keygen -q -t $type -N '' -f ssh_host_${type}_key
 done"""
+# After a change, the cluster sync starts an apply, which would start a guest that the model has just stopped.
+NO_AUTOMATIC_APPLY = f"""mkdir -p /run/systemd/system/richtfest-apply.service.d
+printf %s '{MANUAL}' >/run/systemd/system/richtfest-apply.service.d/model.conf
+systemctl daemon-reload
+while systemctl show -P SubState richtfest-apply.service | grep -q ^start; do sleep 1; done"""
 
 
 class SingleNode:
@@ -37,6 +43,8 @@ class SingleNodeModel(Model):
         self.shared = site.sharing
         self.jobs = ("watch-guests", *["cluster sync"] * site.clustered)
         site.node.sh(HOST_KEYS)
+        if site.clustered:
+            site.node.sh(NO_AUTOMATIC_APPLY)
         if self.size(1) < 1 << 30:  # an earlier test on this node may have grown it further
             richtfest(self.host, "guest resize box 1GiB --disk 2")
 
