@@ -18,6 +18,7 @@ from richtfest_lab.clients.kerberos import Kerberos
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabError, LabMissing
 from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.copies import Copies
 from richtfest_lab.nodes.node import COCKPIT, SSH, Node, says_nothing
 from richtfest_lab.suite import picture_path
 from richtfest_lab.vm.disks import Disk
@@ -58,6 +59,8 @@ def company(lab, key, site, reasons):
     """The customer's profile, less what this ISO lacks; says what that is. Certificates are the node's own: nobody on the Internet is
     to be asked for one of a company that is not there."""
     made = profile.for_lab(PROFILE, key, site.url("/report")).set("access.tls", "own")
+    made.set("node.overcommit", 8)  # the lab's machine may have only one core
+    made.remove("mail")  # the sample's mail server does not exist
     for number in reversed(range(made.get("guests"))):
         recipe = made.get(f"guests.{number}.recipe")
         if recipe in reasons:
@@ -206,6 +209,9 @@ def check_browser(node, lab, guests, people, authority):
         print(f"no browser: {missing}")
         return
     pages = {"crm": (logins.crm, PARTY), "cloud": (logins.cloud, "Pläne")}
+    if Copies().tree("nextcloud"):
+        print("no Nextcloud in the browser: a test copy lacks the scripts of its pages")
+        del pages["cloud"]
     names = {guests[guest]["published"]: node.machine.port(HTTPS) for guest in pages if guest in guests}
     with browser.Browser(lab.folder, names, authority) as chromium:
         for guest in set(pages) & set(guests):
