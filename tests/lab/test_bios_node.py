@@ -15,6 +15,7 @@ from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.vm.machine import free_port
 
 pytestmark = pytest.mark.long
+VPN = "\naccess:\n  vpn: {endpoint: n1.musterkunde.example, peers: [{name: laptop}]}\n"
 
 
 @pytest.fixture
@@ -29,7 +30,7 @@ def power_on(lab, iso, site, key, company, shipped_profile):
     """Starts it, with all that it needs to know in the ISO."""
     path = lab.path("customer.yaml")
     with open(path, "w", encoding="utf-8") as file:
-        file.write(small.profile_text(site, key, shipped_profile))
+        file.write(small.profile_text(site, key, shipped_profile) + VPN)
     iso.profile(path, "--ca", company.certificate)
     site.start()
     return lab.start(small.spec(iso.path, firmware="bios", bus="virtio-blk"))
@@ -118,6 +119,12 @@ def check_trust(node):
         assert node.ssh(f"openssl verify -CAfile /etc/ssl/certs/ca-certificates.crt {trusted}").stdout.endswith("OK\n")
 
 
+def check_vpn_starts_at_boot(node, reports):
+    """An admin who may log in only through the VPN must not depend on a successful apply."""
+    assert [event["state"] for event in reports.find(step="vpn", run=reports.runs()[-1])] == ["skipped"]
+    node.ssh("test -d /sys/class/net/rf-vpn")
+
+
 def test_bios_up_to_the_booted_node(lab, built_iso, program, site, key, company, shipped_profile):
     iso = Iso(built_iso, lab.path("embedded.iso"), program)
     machine = power_on(lab, iso, site, key, company, shipped_profile)
@@ -131,3 +138,4 @@ def test_bios_up_to_the_booted_node(lab, built_iso, program, site, key, company,
     assert machine.reboots() <= 2  # one of its own; SeaBIOS turns a soft reset into a second, hard one
     small.lose_first_disk(node, lab, site)
     small.check_runs_on_one_disk(node)
+    check_vpn_starts_at_boot(node, site.reports)
