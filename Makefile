@@ -140,7 +140,7 @@ lab-slow: test-iso
 	$(MAKE) test-images
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py slow
 
-## make lab       all lab tests, including the upgrades from earlier releases (takes days; RF_ARTEFACTS=DIR)
+## make lab       all lab tests, including the upgrades from earlier releases (over a day; RF_ARTEFACTS=DIR)
 lab: lab-iso
 	-$(MAKE) earlier-releases
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
