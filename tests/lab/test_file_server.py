@@ -48,8 +48,8 @@ def test_a_file_survives_a_power_cut(lab, built_iso, program, key, shipped_profi
         profile.shrink(text.set("network.guests.subnet", "10.30.0.0/24"), cores=host.nesting_cores(), memory=MEMORY)
         site.pages[kept.PAGE] = f"{text.text}\nguests: {json.dumps([GUEST])}\ndirectories: {json.dumps([office])}\n"
         iso = Iso(built_iso, lab.path("node.iso"), program).profile_url(site.url(kept.PAGE))
-        machine = lab.start(dataclasses.replace(small.spec(iso.path), memory=MEMORY, cores=host.nesting_cores(),
-                                                slow_clock=True))
+        # No slow clock: the domain controller has the host's time, and Kerberos allows a skew of five minutes.
+        machine = lab.start(dataclasses.replace(small.spec(iso.path), memory=MEMORY, cores=host.nesting_cores()))
         assert site.reports.wait_run_end(1, SECONDS, lab.trouble)["state"] == "done"
         machine.eject()
         machine.spec.iso = None
