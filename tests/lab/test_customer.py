@@ -279,7 +279,7 @@ def check_rdp(home, node, lab, guests, people, authority_file):
         for user, gets_in in (("anna", True), ("bernd", False)):
             client = rdp_laptop.client(home, screen, ts1["fqdn"], user, people[user], lab.path(f"rdp-{user}.log"))
             try:
-                assert desktop_of(node, user, 300 if gets_in else 60) is gets_in, user
+                assert desktop_of(node, user, 300 if gets_in else 120) is gets_in, user
             finally:
                 client.terminate()
                 client.wait()
@@ -287,7 +287,7 @@ def check_rdp(home, node, lab, guests, people, authority_file):
 
 def desktop_of(node, user, seconds):
     """Whether somebody has a desktop on the terminal server, or gets one in time."""
-    deadline = time.monotonic() + seconds
+    deadline = time.monotonic() + node.patience(seconds)
     while time.monotonic() < deadline:
         code, _ = node.guest_exec("ts1", "/usr/bin/pgrep", "-u", user, "xfce4-session")
         if code == 0:
