@@ -455,8 +455,10 @@ def wait_for_directory(g):
     """The domain controller may be restarting, or at a first boot with `early_start` not be provisioned yet."""
     d, password = g["directory"], g["secrets"].get("directory_service")
     if password and os.path.exists(SEED) and shutil.which("ldapwhoami"):
-        say(f"waiting for the enrolment in {d['fqdn']}")
-        wait_for(f"the enrolment in {d['fqdn']}", lambda: not awaits_enrolment(d, password), 600, 5)
+        for what, ready in ((f"domain controller {d['fqdn']}", lambda: port_open(d["address"], 636)),
+                            (f"the enrolment in {d['fqdn']}", lambda: not awaits_enrolment(d, password))):
+            say(f"waiting for {what}")
+            wait_for(what, ready, 600, 5)
     wait_for(f"domain controller {d['fqdn']}", lambda: port_open(d["fqdn"], 636))
 
 
