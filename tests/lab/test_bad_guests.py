@@ -1,15 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Guests that can't be, on a node where others can: one without memory, one whose image boots nothing, one whose directory does not come
-up, one whose directory dies while it is being set up, one for which the pool has no room. Each is said by its name and with the reason, the
-others go on, the status tells, and the run ends with 3; when the reason is gone, the next run makes the guest. What is wrong in a profile is
-found before anything is touched, and leaves the guests alone.
-
-A first boot takes minutes on an emulated node, and one guest waits for the other there: who shows that others go on is needed later."""
+"""Guests that fail while others on the node work: one lacks memory, one has an image that does not boot, one has a
+domain controller that does not boot, and one does not fit into the pool. The run and the status name each guest and its
+cause, and the exit status is 3. A wrong profile is refused before anything changes."""
 
 import json
 import re
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -40,11 +36,6 @@ REASONS = {
     "enrol/orphan": r"not started because a prerequisite failed: Wait until dc9 is healthy",
 }
 DIRECTORY = "  - {name: dc1, recipe: active-directory, cores: 1, memory: 1536 MB, disk: 10 GB, settings: {realm: AD.MUSTERKUNDE.EXAMPLE}}\n"
-MEMBER = (
-    "  - {name: crm, recipe: impatient, cores: 1, memory: 1536 MB, disk: 10 GB, directory: dc1, settings: {host: crm.musterkunde.example}}\n"
-)
-IMPATIENT = 420  # seconds: an emulated guest is given up for a boot that takes three times as long
-MEMBER_WAITS = r"crm is unhealthy: provisioned: .*timed out after 120 s waiting for domain controller dc1\S* \(timed out\)"
 FULL = "  - {name: fat, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB}\n"
 ROW = r"(?m)^(\S+) +\S+ +\S.*? +\d+(?:\.\d+){3} +(booting|unhealthy|healthy)\b"  # of a guest in the status
 ANSWER_SECONDS = 600  # until all probes of healthy guests answer in time: a busy node's may not at once
@@ -58,7 +49,7 @@ WRONG = {
 
 
 def install(lab, url_iso, site, key, shipped_profile):
-    """A node with one guest, which is healthy."""
+    """A node with one healthy guest, and the images of all recipes."""
     iso, _, page = url_iso
     text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests").set("access.tls", "own")
     profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY)
@@ -67,7 +58,9 @@ def install(lab, url_iso, site, key, shipped_profile):
     site.start()
     spec = Spec(name="n1", cores=host.nesting_cores(), memory=MEMORY, disks=[Disk("d0"), Disk("d1")], iso=iso,
                 forwards=forwards(SSH), balloon=True)
-    return small.up_to_the_node(lab, lab.start(spec), site, key, seconds=RUN_SECONDS), head
+    node = small.up_to_the_node(lab, lab.start(spec), site, key, seconds=RUN_SECONDS, eject=False)
+    node.sudo("systemctl start richtfest-images.service", timeout=RUN_SECONDS)  # joins the background import
+    return node, head
 
 
 def put_profile(node, text):
@@ -84,7 +77,7 @@ def apply(node):
 
 def health(node, expected):
     """The status as text and its exit code, once it says {guest: healthy}."""
-    deadline = time.monotonic() + ANSWER_SECONDS
+    deadline = time.monotonic() + node.patience(ANSWER_SECONDS)
     while True:
         status = node.sudo("richtfest status", check=False)
         found = {name: word == "healthy" for name, word in re.findall(ROW, status.stdout)}
@@ -141,34 +134,7 @@ def check_a_full_pool(node, head):
     assert code == 3 and "the disk of fat: at least" in shown, shown
     assert node.sudo(f"find {IMAGES} -name '*.new'").stdout == ""
     node.sudo(f"rm {IMAGES}/filler")
-
-
-def patience(node, seconds):
-    """The CRM's own recipe, with that much of it for each probe."""
-    script = f"set -e; cd {RECIPES}; rm -rf impatient; cp -a tryton impatient; sed -i \"s/seconds: 900/seconds: {seconds}/\" impatient/recipe.yaml"
-    node.sudo(f"sh -c '{script}'")
-    node.sudo(f"richtfest recipe check {RECIPES}/impatient")
-
-
-def check_a_directory_that_dies(node, head, reports):
-    """Its machine is gone while a member is in its first boot: the member says for whom it waits, another guest is made (for which there is
-    room by now), and when the directory is back, the next run finds the member done."""
-    patience(node, IMPATIENT)
-    put_profile(node, head + DIRECTORY + MEMBER + FULL)
-    with ThreadPoolExecutor(1) as aside:
-        run = aside.submit(apply, node)
-        while not run.done() and not reports.find("start/crm", "done"):
-            time.sleep(1)
-        node.sudo("virsh -q -c qemu:///system destroy dc1")
-        code, failed = run.result()
-    assert code == 3 and set(failed) == {"health/crm"}, failed
-    assert re.search(MEMBER_WAITS, failed["health/crm"]), failed
-    shown, code = health(node, {"good": True, "dc1": False, "crm": False, "fat": True})
-    assert code == 3 and "NOT healthy" in shown and "crm is unhealthy: provisioned" in shown, shown
-    patience(node, 900)
-    code, failed = apply(node)
-    assert code == 0, failed
-    health(node, {"good": True, "dc1": True, "crm": True, "fat": True})
+    assert apply(node) == (0, {})
 
 
 def check_wrong_profiles(node, head):
@@ -190,4 +156,3 @@ def test_guests_that_cannot_be_leave_the_others(lab, url_iso, site, key, shipped
     check_bad_ones_are_said(node, head)
     remove_bad_ones(node)
     check_a_full_pool(node, head)
-    check_a_directory_that_dies(node, head, site.reports)

@@ -35,13 +35,14 @@ def power_on(lab, url_iso, site, key, shipped_profile, **more):
     return lab.start(spec(iso, **more))
 
 
-def up_to_the_node(lab, machine, site, key, run=1, seconds=RUN_SECONDS):
-    """From the installer's `run` to a node that can be logged in to; the medium goes when it is not needed any more. `seconds`: of the node's
-    first run, which is over when its guests are healthy."""
+def up_to_the_node(lab, machine, site, key, run=1, seconds=RUN_SECONDS, eject=True):
+    """From the installer's `run` to a node that can be logged in to. `seconds`: of the node's first run, which is over
+    when its guests are healthy. With `eject`, the node gets only the images of its profile's recipes."""
     installed = site.reports.wait_run_end(run, INSTALL_SECONDS * machine.spec.clock_factor, lab.trouble)
     assert installed["state"] == "done"
-    machine.eject()
-    machine.spec.iso = None
+    if eject:
+        machine.eject()
+        machine.spec.iso = None
     machine.wait_reboot(1, 90)
     assert site.reports.wait_run_end(run + 1, seconds * machine.spec.clock_factor, lab.trouble)["state"] == "done"
     return Node(machine, key).wait_ssh(180).learn(site.reports)
