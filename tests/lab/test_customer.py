@@ -120,7 +120,7 @@ def settled_status(node, seconds=600):
 
 
 def check_status(node, names):
-    """Every guest and every probe, in both forms."""
+    """Every guest is healthy and every probe passes. Returns the guests by name."""
     status = settled_status(node)
     guests = {guest["name"]: guest for guest in status["guests"]["guests"]}
     assert list(guests) == names
@@ -129,11 +129,15 @@ def check_status(node, names):
         assert guest["healthy"] and states, (name, states)
         assert {state for state, _ in states.values()} == {"ok"}, (name, states)
         assert all(probe["since"] for probe in guest["probes"]), guest
+    return guests
+
+
+def check_status_table(node, guests):
+    """The table lists the same guests and probes as the JSON form."""
     table = node.sudo("richtfest status", check=False).stdout
     for name, guest in guests.items():
         assert re.search(rf"^{name} +{guest['recipe']} +running ", table, re.MULTILINE), table
         assert all(probe["probe"] in table for probe in guest["probes"]), table
-    return guests
 
 
 def check_guest_list(node, names):
@@ -342,6 +346,7 @@ def check_again(node, lab, reports, names):
 
 def test_the_customers_whole_company(lab, url_iso, site, key, kinit, program):
     node, names = install(lab, url_iso, site, key, program)
+    node.share_connection()
     guests = check_status(node, names)
     check_guest_list(node, names)
     people = passwords(node, key, "dc1")
@@ -357,3 +362,4 @@ def test_the_customers_whole_company(lab, url_iso, site, key, kinit, program):
     check_again(node, lab, site.reports, names)
     guests = check_status(node, names)
     check_web(node, guests, people, authority)
+    check_status_table(node, guests)
