@@ -18,7 +18,7 @@ from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, SERVER
-from richtfest_lab.nodes.fleet_site import LOG, OWN, PROFILE, Fleet
+from richtfest_lab.nodes.fleet_site import LOG, OWN, PROFILE, Fleet, restart_sshd
 from richtfest_lab.nodes.workstation import fingerprint
 from richtfest_lab.suite import LOGS
 
@@ -163,7 +163,7 @@ def test_the_running_sshd_counts_as_well_as_its_files(fleet):
                                ("/etc/default/ssh", "SSHD_OPTS=-oPermitRootLogin=yes", "with -o or -f")):
         node.run("tee", path, input=f"{text}\n")
         assert reason in exposure()
-        node.run("systemctl", "restart", "ssh")
+        restart_sshd(node)
         node.run("rm", path)
         assert reason in exposure()
         node.run("systemctl", "reload" if "reload" in reason else "restart", "ssh")

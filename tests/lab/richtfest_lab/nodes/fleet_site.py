@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Sequence
 from typing import Any
 
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.nodes.container_node import STATE, ContainerNode, in_network
@@ -16,6 +17,13 @@ from richtfest_lab.nodes.workstation import Workstation
 
 OWN = "richtfest: 1\ninclude: base.yaml\nnode: {{id: n{0}, hostname: n{0}.test.example}}\n"
 PROFILE, LOG = f"{STATE}/profile.yaml", f"{STATE}/audit.jsonl"
+
+
+def restart_sshd(node: ContainerNode) -> None:
+    """Waits for the PID file, which the key check reads: sshd writes it after it has told systemd that it is ready."""
+    node.run("systemctl", "restart", "ssh")
+    pid = node.run("systemctl", "show", "--value", "--property=MainPID", "ssh").stdout
+    wait_for(lambda: node.run("cat", "/run/sshd.pid", check=False).stdout == pid, "sshd's PID file", 30)
 
 
 class Fleet(Site):
@@ -45,7 +53,8 @@ class Fleet(Site):
         node = self.add(number, program, flat)
         node.start()
         # A private copy, because an image build hard-links the shared file, which looks like an edit to the key check.
-        node.run("sh", "-ec", "touch /etc/ssh/sshd_config; systemctl restart ssh")
+        node.run("touch", "/etc/ssh/sshd_config")
+        restart_sshd(node)
         if apply:
             node.run("richtfest", "apply", "--node")
         self.station.route(f"n{number}.test.example", f"192.0.2.{number}")
