@@ -232,6 +232,41 @@ def test_leaving_a_group_closes_only_the_shares_that_name_it(domain, files, staf
     assert not carl.may("ls", "Office") and carl.may("ls", "Home")
 
 
+# A login leaves an invalid record for a moment. These last for some listings, and are so many that one comes first.
+DURING_LOGINS = """import os, sys, tdb, guest, smb_sessions
+uid, listings, run, MUTEX_LOCKING = int(sys.argv[1]), int(sys.argv[2]), guest.run, 4096
+sessions = tdb.Tdb("/run/samba/smbXsrv_session_global.tdb", 0, MUTEX_LOCKING, os.O_RDWR)
+keys = [b"login %d" % number for number in range(20000)]
+def finish_logins():
+    while keys:
+        sessions.delete(keys.pop())
+def counted(*argv, **options):
+    global listings
+    if (listings := listings - (argv[0] == "smbstatus")) < 0:
+        finish_logins()
+    return run(*argv, **options)
+guest.run = counted
+for key in keys:
+    sessions[key] = bytes(5)
+try:
+    smb_sessions.disconnect([], [uid])
+finally:
+    finish_logins()
+"""
+
+
+def test_a_session_ends_while_others_log_in(domain, files, staff):
+    def disconnect(listings):
+        return files.run("python3", "-c", DURING_LOGINS, uid, listings, check=False, PYTHONPATH="/usr/lib/richtfest")
+
+    uid, client = files.run("id", "-u", r"AD\ben").stdout, domain.dc.spawn(*staff[1].argv("notify /", "Data"))
+    soon(lambda: "Data" in files.run("smbstatus", "--shares").stdout, "the connection")
+    failed = disconnect(1000)
+    assert failed.returncode and "cannot list all SMB sessions" in failed.stdout, failed.stdout
+    assert disconnect(2).returncode == 0
+    assert "NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0]
+
+
 def test_every_group_counts_until_a_share_is_scanned(domain, files):
     domain.dc.run("samba-tool", "group", "add", "choir")
     cora = User(domain, "cora", "office", "choir")

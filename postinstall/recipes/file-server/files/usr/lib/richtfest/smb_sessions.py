@@ -9,6 +9,19 @@ import guest
 import shares
 from people import Person
 
+LISTING_ATTEMPTS = 20
+
+
+def sessions(numeric: bool) -> list[dict]:
+    """A client that is logging in has an invalid record for a moment. smbstatus ends its list there, exits with 0, and
+    reports that only at debug level 1."""
+    for _ in range(LISTING_ATTEMPTS):
+        done = guest.run("smbstatus", "--processes", "--json", "--debuglevel=1", *["--numeric"] * numeric,
+                         capture_output=True)
+        if b"Invalid record" not in done.stderr:
+            return list(json.loads(done.stdout)["sessions"].values())
+    raise RuntimeError("smbstatus cannot list all SMB sessions; run 'systemctl restart smbd' in the guest to end them")
+
 
 def disconnect(persons: list[Person], more: Iterable[int] = ()) -> None:
     """Looking names up stalls without the domain controller, so it is done only for a person without a SID. A
@@ -18,8 +31,7 @@ def disconnect(persons: list[Person], more: Iterable[int] = ()) -> None:
     guest.run("smbcontrol", "smbd", "reload-config")
     uids = {shares.unix_id(person.sid) for person in persons}.union(more) - {0}
     names = {person.name for person in persons if not person.sid}
-    status = guest.run("smbstatus", "--processes", "--json", *["--numeric"] * (not names), capture_output=True).stdout
-    for session in json.loads(status)["sessions"].values():
+    for session in sessions(numeric=not names) if uids or names else ():
         domain, _, name = session.get("username", "").lower().rpartition("\\")
         if session["uid"] in uids or (names and (name in names or not domain)):
             guest.ask("smbcontrol", session["server_id"]["pid"], "shutdown")
