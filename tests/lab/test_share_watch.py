@@ -233,8 +233,8 @@ def test_leaving_a_group_closes_only_the_shares_that_name_it(domain, files, staf
 
 
 # A login leaves an invalid record for a moment. These last for some listings, and are so many that one comes first.
-DURING_LOGINS = """import os, sys, tdb, guest, smb_sessions
-uid, listings, run, MUTEX_LOCKING = int(sys.argv[1]), int(sys.argv[2]), guest.run, 4096
+DURING_LOGINS = """import os, runpy, sys, tdb, guest, member_accounts
+listings, run, MUTEX_LOCKING = int(sys.argv.pop()), guest.run, 4096
 sessions = tdb.Tdb("/run/samba/smbXsrv_session_global.tdb", 0, MUTEX_LOCKING, os.O_RDWR)
 keys = [b"login %d" % number for number in range(20000)]
 def finish_logins():
@@ -248,22 +248,25 @@ def counted(*argv, **options):
 guest.run = counted
 for key in keys:
     sessions[key] = bytes(5)
-try:
-    smb_sessions.disconnect([], [uid])
-finally:
-    finish_logins()
+runpy.run_path("/usr/lib/richtfest/files-account")
+finish_logins()
+member_accounts.QUIET_SECONDS = -1
+print("warning:", member_accounts.problem())
 """
 
 
-def test_a_session_ends_while_others_log_in(domain, files, staff):
-    def disconnect(listings):
-        return files.run("python3", "-c", DURING_LOGINS, uid, listings, check=False, PYTHONPATH="/usr/lib/richtfest")
+def test_a_disabled_users_session_ends_while_others_log_in(domain, files):
+    def follow(listings):
+        return files.run("python3", "-c", DURING_LOGINS, "follow", listings, PYTHONPATH="/usr/lib/richtfest").stdout
 
-    uid, client = files.run("id", "-u", r"AD\ben").stdout, domain.dc.spawn(*staff[1].argv("notify /", "Data"))
+    lena = User(domain, "lena", "office")
+    files.program("files-account", "follow")
+    client = domain.dc.spawn(*lena.argv("notify /", "Data"))
     soon(lambda: "Data" in files.run("smbstatus", "--shares").stdout, "the connection")
-    failed = disconnect(1000)
-    assert failed.returncode and "cannot list all SMB sessions" in failed.stdout, failed.stdout
-    assert disconnect(2).returncode == 0
+    domain.dc.run("samba-tool", "user", "disable", "lena")
+    failed = follow(1000)
+    assert "cannot list all SMB sessions" in failed and "users are not followed" in failed
+    assert "warning: None" in follow(2)
     assert "NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0]
 
 

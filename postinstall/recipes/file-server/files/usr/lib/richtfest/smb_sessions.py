@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Ends users' SMB sessions. Their clients reconnect, and are checked again."""
 import json
+import subprocess
 import sys
 from collections.abc import Iterable
 
@@ -20,7 +21,7 @@ def sessions(numeric: bool) -> list[dict]:
                          capture_output=True)
         if b"Invalid record" not in done.stderr:
             return list(json.loads(done.stdout)["sessions"].values())
-    raise RuntimeError("smbstatus cannot list all SMB sessions; run 'systemctl restart smbd' in the guest to end them")
+    raise subprocess.SubprocessError("smbstatus cannot list all SMB sessions; end them with 'systemctl restart smbd'")
 
 
 def disconnect(persons: list[Person], more: Iterable[int] = ()) -> None:
