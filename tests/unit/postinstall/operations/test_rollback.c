@@ -98,7 +98,9 @@ static void a_running_guest_gets_the_time(void **state)
     guests_clock()->failures = 1; /* its channel is a new one: it answers the second time */
     rf_autofree char *words = bring_back(&fixture, "dc1", 30);
     assert_string_equal(words, "");
-    assert_true(guests_clock()->seconds > time(NULL) - 60 && guests_clock()->seconds <= time(NULL));
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now); /* time() lags behind this clock by up to one tick */
+    assert_in_range(guests_clock()->seconds, now.tv_sec - 60, now.tv_sec);
     finish(&fixture, domain);
 }
 
