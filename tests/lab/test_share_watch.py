@@ -255,17 +255,19 @@ print("warning:", member_accounts.problem())
 """
 
 
-def test_a_disabled_users_session_ends_while_others_log_in(domain, files):
+@pytest.mark.parametrize("name, change", [("lena", ["user", "disable"]),
+                                          ("lars", ["group", "removemembers", "office"])])
+def test_a_revoked_users_session_ends_while_others_log_in(domain, files, name, change):
     def follow(listings):
         return files.run("python3", "-c", DURING_LOGINS, "follow", listings, PYTHONPATH="/usr/lib/richtfest").stdout
 
-    lena = User(domain, "lena", "office")
+    user = User(domain, name, "office")
     files.program("files-account", "follow")
-    client = domain.dc.spawn(*lena.argv("notify /", "Data"))
+    client = domain.dc.spawn(*user.argv("notify /", "Data"))
     soon(lambda: "Data" in files.run("smbstatus", "--shares").stdout, "the connection")
-    domain.dc.run("samba-tool", "user", "disable", "lena")
-    failed = follow(1000)
-    assert "cannot list all SMB sessions" in failed and "users are not followed" in failed
+    domain.dc.run("samba-tool", *change, name)
+    for failed in follow(1000), follow(1000):
+        assert "cannot list all SMB sessions" in failed and "users are not followed" in failed
     assert "warning: None" in follow(2)
     assert "NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0]
 

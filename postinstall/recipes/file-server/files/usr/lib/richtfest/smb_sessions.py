@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Ends users' SMB sessions. Their clients reconnect, and are checked again."""
+import glob
 import json
+import os
 import subprocess
 import sys
 from collections.abc import Iterable
@@ -11,6 +13,7 @@ import shares
 from people import Person
 
 LISTING_ATTEMPTS = 20
+PENDING = "/run/richtfest-smb-disconnect"  # an empty file for each UID whose sessions could not be ended
 
 
 def sessions(numeric: bool) -> list[dict]:
@@ -29,10 +32,25 @@ def disconnect(persons: list[Person], more: Iterable[int] = ()) -> None:
     session's user may then still be a number; that client must reconnect too."""
     if guest.ask("pgrep", "^smbd")[0]:
         return
-    guest.run("smbcontrol", "smbd", "reload-config")
     uids = {shares.unix_id(person.sid) for person in persons}.union(more) - {0}
     names = {person.name for person in persons if not person.sid}
-    for session in sessions(numeric=not names) if uids or names else ():
+    try:
+        guest.run("smbcontrol", "smbd", "reload-config")
+        found = sessions(numeric=not names) if uids or names else []
+    except (OSError, subprocess.SubprocessError):
+        for uid in uids:  # a caller that has stored its change does not ask again
+            guest.directory(PENDING)
+            open(f"{PENDING}/{uid}", "w").close()
+        raise
+    for session in found:
         domain, _, name = session.get("username", "").lower().rpartition("\\")
         if session["uid"] in uids or (names and (name in names or not domain)):
             guest.ask("smbcontrol", session["server_id"]["pid"], "shutdown")
+
+
+def disconnect_pending() -> None:
+    """Repeats the disconnections that have failed."""
+    if uids := glob.glob("*[0-9]", root_dir=PENDING):
+        for uid in uids:
+            os.unlink(f"{PENDING}/{uid}")
+        disconnect([], map(int, uids))
