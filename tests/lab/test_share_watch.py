@@ -233,7 +233,7 @@ def test_leaving_a_group_closes_only_the_shares_that_name_it(domain, files, staf
 
 
 # A login leaves an invalid record for a moment. These last for some listings, and are so many that one comes first.
-DURING_LOGINS = """import os, runpy, sys, tdb, guest, member_accounts
+DURING_LOGINS = """import os, runpy, sys, tdb, guest
 listings, run, MUTEX_LOCKING = int(sys.argv.pop()), guest.run, 4096
 sessions = tdb.Tdb("/run/samba/smbXsrv_session_global.tdb", 0, MUTEX_LOCKING, os.O_RDWR)
 keys = [b"login %d" % number for number in range(20000)]
@@ -250,26 +250,59 @@ for key in keys:
     sessions[key] = bytes(5)
 runpy.run_path("/usr/lib/richtfest/files-account")
 finish_logins()
-member_accounts.QUIET_SECONDS = -1
-print("warning:", member_accounts.problem())
+"""
+INTERRUPTED = """import os, runpy, guest
+run = guest.run
+guest.run = lambda *argv, **options: os._exit(0) if argv[0] == "smbstatus" else run(*argv, **options)
+runpy.run_path("/usr/lib/richtfest/files-account")
+"""
+SHUTDOWN_FAILS = """import runpy, guest
+ask = guest.ask
+guest.ask = lambda *argv, **options: (1, "", "") if argv[-1] == "shutdown" else ask(*argv, **options)
+runpy.run_path("/usr/lib/richtfest/files-account")
 """
 
 
-@pytest.mark.parametrize("name, change", [("lena", ["user", "disable"]),
-                                          ("lars", ["group", "removemembers", "office"])])
-def test_a_revoked_users_session_ends_while_others_log_in(domain, files, name, change):
-    def follow(listings):
-        return files.run("python3", "-c", DURING_LOGINS, "follow", listings, PYTHONPATH="/usr/lib/richtfest").stdout
+def follow_with(files, script, *words):
+    return files.run("python3", "-c", script, "follow", *words, PYTHONPATH="/usr/lib/richtfest").stdout
 
+
+def connected(domain, files, name):
+    """A new user, and a waiting client."""
     user = User(domain, name, "office")
     files.program("files-account", "follow")
     client = domain.dc.spawn(*user.argv("notify /", "Data"))
+    soon(lambda: name in files.run("smbstatus", "--processes").stdout, "the session")
     soon(lambda: "Data" in files.run("smbstatus", "--shares").stdout, "the connection")
-    domain.dc.run("samba-tool", *change, name)
-    for failed in follow(1000), follow(1000):
-        assert "cannot list all SMB sessions" in failed and "users are not followed" in failed
-    assert "warning: None" in follow(2)
-    assert "NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0]
+    return user, client
+
+
+def warns_of_sessions(files):
+    files.run("touch", "--no-create", "--date=-1 minute", "/run/richtfest-smb-disconnect.json")
+    return "may still have SMB sessions" in (files.condition()["warning"] or "")
+
+
+def test_revoked_users_sessions_end_while_others_log_in(domain, files):
+    (lena, first), (lars, second) = (connected(domain, files, name) for name in ("lena", "lars"))
+    domain.dc.run("samba-tool", "user", "disable", "lena")
+    domain.dc.run("samba-tool", "group", "removemembers", "office", "lars")
+    assert "cannot list all SMB sessions" in follow_with(files, DURING_LOGINS, 1000)
+    assert not lena.may("ls", "Office") and not lars.may("ls", "Office") and warns_of_sessions(files)
+    follow_with(files, DURING_LOGINS, 2)
+    assert all("NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0] for client in (first, second))
+    assert not warns_of_sessions(files)
+
+
+def test_a_disconnection_is_repeated_until_it_works(domain, files):
+    _, client = connected(domain, files, "ida")
+    domain.dc.run("samba-tool", "group", "removemembers", "office", "ida")
+    for script in INTERRUPTED, SHUTDOWN_FAILS, INTERRUPTED:
+        follow_with(files, script)
+        assert client.poll() is None and warns_of_sessions(files)
+    with domain.disconnected(files):
+        files.program("files-account", "follow")
+        soon(lambda: "Data" not in files.run("smbstatus", "--shares", "--numeric").stdout, "the end of the session")
+    assert "NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0] and not warns_of_sessions(files)
 
 
 def test_every_group_counts_until_a_share_is_scanned(domain, files):

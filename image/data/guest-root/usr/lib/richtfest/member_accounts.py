@@ -42,6 +42,9 @@ class Application:
         """Moves these persons' records to their present names, and other records out of the way."""
         raise NotImplementedError
 
+    def finish_revocations(self) -> None:
+        """In every run, also without a network. Repeats what revoke() or follow() has left undone."""
+
     def renew_filter(self, members: str) -> None:
         """After each reading of the directory, with the present LDAP term for the members of the guest's group."""
 
@@ -134,6 +137,7 @@ def reconcile(application: Application, offered: dict[str, dict], seconds: float
     if unfollowed:
         application.follow([now.people[key] for key in unfollowed if key in now.people], everyone)
         store({key: dataclasses.replace(person, edited=[]) for key, person in now.people.items()}, groups, [])
+    application.finish_revocations()
     renew_filter(application, profile_groups.sid(name), all_groups)
     follow_groups(application, all_groups)
     if found is not None:

@@ -10,13 +10,11 @@ from collections.abc import Iterable
 sys.path.insert(0, "/usr/lib/richtfest")
 import acl_rules
 import guest
-import homes
 import shares
 import smb_sessions
 from people import Person
 
 LEFT = "/var/lib/samba/richtfest-left"  # a file for each UID, with the GIDs that the user has left
-LOCK = "/run/richtfest-share-groups.lock"
 SCANNED = "scanned"  # a line among the GIDs
 
 
@@ -29,14 +27,16 @@ def store(path: str, words: set[str]) -> None:
 
 
 def add(folder: str, words: set[str]) -> None:
-    with homes.locked(LOCK):
+    with smb_sessions.locked():
         if not (new := words - (known := lines(path := shares.named_groups_file(folder)))):
             return
+        # Whoever has connected since leaving one of these groups was admitted with it.
+        uids = [int(name) for name in glob.glob("*[0-9]", root_dir=LEFT)
+                if SCANNED in known and lines(f"{LEFT}/{name}") & new]
+        smb_sessions.schedule(uids)
         store(path, known | new)
-    # Whoever has connected since leaving one of these groups was admitted with it.
-    if SCANNED in known and (uids := [int(name) for name in glob.glob("*[0-9]", root_dir=LEFT)
-                                      if lines(f"{LEFT}/{name}") & new]):
-        smb_sessions.disconnect([], uids)
+    if uids:
+        smb_sessions.disconnect_pending()
 
 
 def note(folder: str, sids: Iterable[str]) -> None:
@@ -57,10 +57,12 @@ def matter_to(g: dict, share: dict, gids: set[str]) -> bool:
     return in_settings is None or SCANNED not in in_acls or bool(gids & {*in_acls, *map(str, in_settings)})
 
 
-def note_left(person: Person) -> bool:
-    """Returns whether the user has left another group that matters to a share."""
-    path, gids = f"{LEFT}/{shares.unix_id(person.sid)}", set(map(str, shares.unix_ids(person.left)))
-    new, g = gids - lines(path), guest.public()
-    store(path, gids)
-    return bool(new) and (shares.has_local_access_rules() or
-                          any(matter_to(g, share, new) for share in g["settings"].get("shares", [])))
+def note_left(person: Person) -> None:
+    """Schedules the user's disconnection after leaving another group that matters to a share."""
+    uid, gids = shares.unix_id(person.sid), set(map(str, shares.unix_ids(person.left)))
+    with smb_sessions.locked():
+        new, g = gids - lines(path := f"{LEFT}/{uid}"), guest.public()
+        if new and (shares.has_local_access_rules() or
+                    any(matter_to(g, share, new) for share in g["settings"].get("shares", []))):
+            smb_sessions.schedule([uid])
+        store(path, gids)
