@@ -24,8 +24,9 @@ pytestmark = pytest.mark.core
 
 MIB = 1 << 20
 DISK, DATA, SIZE = f"{POOL}/box.qcow2", f"{POOL}/box.disk2.qcow2", 160 * MIB
+# Most of the disk is empty. QEMU scans it twice in a live restore, which takes half a minute of CPU time for 200 GB.
 GUEST = """guests:
-  - {name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 200 GB, data_disks: [{size: 1 GB}],
+  - {name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 6 GB, data_disks: [{size: 1 GB}],
      settings: {health: running, drivers: virtio}}
 """
 
