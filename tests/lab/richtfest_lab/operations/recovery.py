@@ -19,9 +19,11 @@ def plans(node, words="box"):
     return json.loads(node.run("sh", "-c", f"richtfest guest recover {words} --json 2>/dev/null").stdout)["guests"]
 
 
-def fill(node, spare=0):
-    node.run("sh", "-c", f"cd {BULK_MOUNT}; fallocate -l $(($(df --output=avail -B1 . | tail -1) - 1000000)) filler; "
-                         f"dd if=/dev/zero of=rest bs=4k 2>&1; truncate -s -{spare} filler")
+def fill(node):
+    """Allocates in steps, because XFS refuses to allocate nearly all its free space at once."""
+    node.run("sh", "-ec", f"""cd {BULK_MOUNT}; touch filler rest
+        for size in 1G 32M 1M; do while fallocate -o $(stat -c %s filler) -l $size filler; do :; done; done
+        dd if=/dev/zero of=rest bs=4k 2>&1 | grep 'No space left'""")
 
 
 class Emergencies(Data):
