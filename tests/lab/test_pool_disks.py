@@ -9,6 +9,7 @@ import shutil
 
 import pytest
 from richtfest_lab.benches.installation import HEAD, KILLED, SIZE
+from richtfest_lab.benches.uml import MOUNT_HOSTFS
 from richtfest_lab.faults.powered import UML, bench_with
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.nodes.container_node import STATE
@@ -47,7 +48,7 @@ class Node:
     def boot(self, lab, iso, folder, count):
         disks = [Disk("d0", SIZE), *(Disk(f"p{place}", 2 * GB, detect_zeroes=True) for place in range(count))]
         self.bench = lab.take(bench_with(UML, iso, disks, lab.path("bench"), os.path.dirname(lab.folder)))
-        self.run(f"mkdir -p /run/own {STATE}; mount -t hostfs -o ro,{folder} none /run/own")
+        self.run(f"mkdir -p /run/own {STATE}; {MOUNT_HOSTFS} -o ro,{folder} none /run/own")
 
     def encrypt(self):
         """Installs as far as the unlocked array data."""

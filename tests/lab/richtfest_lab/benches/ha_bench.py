@@ -18,7 +18,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from richtfest_lab.benches.uml import UmlBench
+from richtfest_lab.benches.uml import MOUNT_HOSTFS, UmlBench
 from richtfest_lab.benches.workbench import PROGRAM
 from richtfest_lab.errors import LabError
 from richtfest_lab.guests import counter
@@ -45,8 +45,8 @@ ip route add default via 192.0.2.254
 # Unattended runs print to the consoles listed here, which would corrupt the output of the bench's commands.
 mount --bind /dev/null /sys/class/tty/console/active
 mkdir -p /run/lab /run/tree
-mount -t hostfs -o {shared} none /run/lab
-mount -t hostfs -o ro,{top} none /run/tree
+{mount_hostfs} -o {shared} none /run/lab
+{mount_hostfs} -o ro,{top} none /run/tree
 [ -z "{program}" ] || cp -r /run/tree/image/data/root/usr/lib/ocf /run/tree/image/data/root/usr/lib/systemd \
     /run/tree/image/data/root/usr/lib/richtfest /usr/lib/
 cat >/usr/bin/wg-quick <<'END'
@@ -153,7 +153,8 @@ class Host(UmlBench):
     def start(self) -> Host:
         super().start()
         # In small pieces: the console of user-mode Linux takes no more input once its buffer has overflowed.
-        self.sh(BASE.format(number=self.number, shared=self.site.shared, top=TOP, program=PROGRAM or ""))
+        self.sh(BASE.format(number=self.number, shared=self.site.shared, top=TOP, program=PROGRAM or "",
+                            mount_hostfs=MOUNT_HOSTFS))
         if not self.installed:
             self.sh(FIRST_BOOT + (FORMAT.format(images=self.images) if self.images else WITNESS))
         if self.images:

@@ -33,6 +33,8 @@ MODULES = os.environ.get("RF_UML_MODULES") or "/usr/lib/uml/modules"
 SLOT = "RF_LAB_SLOT"  # which of those that work side by side this is (side_by_side.py): each has a processor of its own
 VIRTIO_BLOCK = 2  # Virtio 1.2, 5: device types
 DAEMON_SECONDS = 30
+# Linux 6.12 (Debian 13) accepts a directory as an option only from mount(2), not through the new mount API.
+MOUNT_HOSTFS = "LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs"
 
 # The first process: a file beside the tools of the ISO's own initrd. The modules are this host's, for all.
 INIT = """#!/bin/dash
@@ -43,7 +45,7 @@ mount -t sysfs sys /sys
 mount -t tmpfs -o mode=0755,nosuid,nodev run /run
 exec >/dev/console 2>&1 </dev/console
 mkdir -p /run/rootfsbase /run/overlay /sysroot
-mount -t hostfs -o {modules} none /usr/lib/modules
+{mount_hostfs} -o {modules} none /usr/lib/modules
 modprobe -a squashfs overlay
 mount -t squashfs -o ro /dev/ubda /run/rootfsbase
 mount -t tmpfs -o mode=0755 overlay /run/overlay
@@ -105,7 +107,7 @@ def program():
 @functools.lru_cache(maxsize=None)
 def check_it_runs():
     """Raises LabMissing if it cannot start a program on this host, as when ptrace(2) is forbidden."""
-    command = [*program(), "mem=64M", "rootfstype=hostfs", "ro", "con=null", "stderr=1", "console=stderr", "init=/bin/false"]
+    command = [*program(), "mem=64M", "rootfstype=hostfs", "ro", "con=null", "con0=null,fd:1", "init=/bin/false"]
     with tempfile.TemporaryFile() as said:
         with subprocess.Popen(["prlimit", "--core=0", *command], stdin=subprocess.DEVNULL, stdout=said, stderr=said, start_new_session=True) as probe:
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -155,7 +157,7 @@ def write_initrd(iso, folder):
     """The ISO's own, unpacked, with another first process: the kernel's unpacking takes seconds here."""
     packed = extract(iso, "/live/initrd.img", folder)
     theirs = subprocess.run([host.need("zstd", "zstd"), "-dqc", packed], stdout=subprocess.PIPE, check=True).stdout
-    init = INIT.format(modules=MODULES).encode()
+    init = INIT.format(modules=MODULES, mount_hostfs=MOUNT_HOSTFS).encode()
     with open(os.path.join(folder, "initrd"), "wb") as file:
         file.write(without_modules(theirs) + archived("uml-init", init, 0o100755) + archived("TRAILER!!!", b"", 0))
 
@@ -237,7 +239,8 @@ class UmlBench(Bench):
 
     def _take_program(self):
         folder, name = os.path.split(os.path.abspath(PROGRAM))
-        self.run(f'mkdir /run/host && mount -t hostfs -o ro,{folder} none /run/host && cp /run/host/{name} "$(command -v richtfest)"')
+        self.run(f'mkdir /run/host && {MOUNT_HOSTFS} -o ro,{folder} none /run/host && '
+                 f'cp /run/host/{name} "$(command -v richtfest)"')
 
     def make_thin_medium(self):
         self.run(f"mkdir -p {THIN_MEDIUM} && mount -t squashfs -o ro /dev/ubdb {THIN_MEDIUM}")
