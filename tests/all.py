@@ -216,7 +216,7 @@ LAB_GROUPS = {
 SEPARATE = [SMOKE, REHEARSAL, TOUR, *(path for files in LAB_GROUPS.values() for path in files)]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
 CHECK = {"unit", "cli", "compat"}
-REQUIRED_IN_CI = {"smoke", "rehearsal"}
+REQUIRED_IN_CI = {"smoke", "rehearsal", "failover", "pools"}
 ON_REQUEST = {"rehearsal", "tour", "failover", "pools", "machine", "slow"}
 # Each queue is (jobs at a time, jobs), and all queues run at once. Three jobs keep two cores busy, because each also
 # waits; more would make timeouts fire. The longest jobs start first, and the short ones fill the end. The unit tests
