@@ -145,7 +145,7 @@ lab: lab-iso
 	-$(MAKE) earlier-releases
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
 	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
-	RF_ISO=$(LAB_ISO) $(PYTHON) -m pytest -q -rs -p no:cacheprovider --resume tests/lab
+	RF_RESTORE_GB=200 RF_ISO=$(LAB_ISO) $(PYTHON) -m pytest -q -rs -p no:cacheprovider --resume tests/lab
 
 ## make lab-iso   the packages and the ISO of make lab: build/lab.iso, with Ceph, ZFS and the test copies
 lab-iso: deps

@@ -24,10 +24,11 @@ pytestmark = pytest.mark.core
 
 MIB = 1 << 20
 DISK, DATA, SIZE = f"{POOL}/box.qcow2", f"{POOL}/box.disk2.qcow2", 160 * MIB
-# Most of the disk is empty. QEMU scans it twice in a live restore, which takes half a minute of CPU time for 200 GB.
-GUEST = """guests:
-  - {name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 6 GB, data_disks: [{size: 1 GB}],
-     settings: {health: running, drivers: virtio}}
+# QEMU scans the empty part of a disk twice in a live restore. Only `make lab` has the time for a large one.
+DISK_GB = os.environ.get("RF_RESTORE_GB", "6")
+GUEST = f"""guests:
+  - {{name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: {DISK_GB} GB, data_disks: [{{size: 1 GB}}],
+     settings: {{health: running, drivers: virtio}}}}
 """
 
 
