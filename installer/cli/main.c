@@ -10,6 +10,7 @@
 #include "installer/cli/subcommand.h"
 #include "profiles/yaml/suggest.h"
 
+#include <libxml/parser.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -242,7 +243,8 @@ int main(int argc, char **argv)
 {
     complete_path();
     find_recipes();
-    umask(077); /* what is meant for others says so */
+    xmlInitParser(); /* libxml2 requires this before threads use it */
+    umask(077);      /* what is meant for others says so */
     int code = dispatch(argc - 1, argv + 1);
     if (fflush(stdout) == 0 && !ferror(stdout)) /* what went wrong before the last buffer is not flushed again */
         return code;

@@ -280,6 +280,19 @@ static char *keep_added_devices(const struct rf_node_guest *guest, xmlDoc *docum
     return rf_added_devices_keep(guest, text, document);
 }
 
+/* libxml2 sets up its schema types on first use, without a lock. Two validations at once in a new libvirtd can fail. */
+static virDomainPtr define_validated(const struct rf_node_guest *guest, virConnectPtr connection, const char *text,
+                                     rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_record_lock(rf_record(guest->node->root, RF_LOCK_DEFINE, NULL), "a guest's definition", &lock, err) < 0)
+        return NULL;
+    virDomainPtr domain = virDomainDefineXMLFlags(connection, text, VIR_DOMAIN_DEFINE_VALIDATE);
+    if (!domain)
+        rf_libvirt_fail(err, "cannot define guest %s", guest->asked->name);
+    return domain;
+}
+
 static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
@@ -298,9 +311,11 @@ static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf
         rf_guest_address_keep(guest, err) < 0 || /* before it can be started: it is the guest's from then on */
         rf_uefi_make(env->runner, guest, err) < 0)
         return -1;
-    rf_autodomain virDomainPtr domain = virDomainDefineXMLFlags(connection, text, VIR_DOMAIN_DEFINE_VALIDATE);
-    if (!domain || virDomainSetAutostart(domain, rf_domain_autostart(guest)) < 0)
-        return rf_libvirt_fail(err, "cannot define guest %s", guest->asked->name);
+    rf_autodomain virDomainPtr domain = define_validated(guest, connection, text, err);
+    if (!domain)
+        return -1;
+    if (virDomainSetAutostart(domain, rf_domain_autostart(guest)) < 0)
+        return rf_libvirt_fail(err, "cannot set the autostart of %s", guest->asked->name);
     if (removed)
         rf_step_note(env, "%s", removed);
     if (rf_snapshot_spent(guest, "define", err) < 0)

@@ -154,6 +154,7 @@ RECORD(RF_LOCK_WANTED, BOOT "guest/*.*.wanted", 0, 0, LOCK, "Held while an opera
 RECORD(RF_LOCK_POWER_OFF, BOOT "power-off.*.lock", 0, 0, LOCK, "Held while `guest shutdown --force` waits or runs")
 RECORD(RF_LOCK_SURVEY, BOOT "backup-survey.lock", 0, 0, LOCK, "The repository's findings")
 RECORD(RF_LOCK_REVOCATIONS, BOOT "revocations.lock", 0, 0, LOCK, "The list of disabled users")
+RECORD(RF_LOCK_DEFINE, BOOT "define.lock", 0, 0, LOCK, "Held while libvirt validates a guest's definition")
 RECORD(RF_LOCK_MESH, BOOT "mesh.lock", 0, 0, LOCK, "The cluster's network")
 RECORD(RF_LOCK_UPLINK, BOOT "uplink.lock", 0, 0, LOCK, "The uplink's configuration")
 RECORD(RF_LOCK_PUBLIC, BOOT "public.lock", 0, 0, LOCK, "The public guests' addresses and routes")

@@ -198,6 +198,46 @@ static void guests_are_started_one_by_one(void **state)
     assert_int_equal(rf_domain_running(guest, NULL), 1);
 }
 
+static atomic_int validating, overlaps;
+static atomic_bool slow_validation;
+
+virDomainPtr virDomainDefineXMLFlags(virConnectPtr connection, const char *xml, unsigned flags)
+{
+    virDomainPtr (*real)(virConnectPtr, const char *, unsigned);
+    *(void **)&real = dlsym(RTLD_NEXT, "virDomainDefineXMLFlags");
+    overlaps += validating++ > 0;
+    if (slow_validation)
+        usleep(300000);
+    virDomainPtr domain = real(connection, xml, flags);
+    validating--;
+    return domain;
+}
+
+static void *define_second(void *arg)
+{
+    struct fixture *fixture = arg;
+    struct rf_step_env env = fixture->env;
+    return rf_step_domain.apply(&env, &fixture->model->guests[1], NULL) == 0 ? fixture : NULL;
+}
+
+static void definitions_are_validated_one_at_a_time(void **state)
+{
+    (void)state;
+    DEFINED(fixture, fixture_guests);
+    rf_autodomain virDomainPtr first = domain_of(&fixture, "dc1");
+    assert_int_equal(virDomainUndefine(first), 0);
+    pthread_t thread;
+    void *second = NULL;
+    slow_validation = true;
+    assert_int_equal(pthread_create(&thread, NULL, define_second, &fixture), 0);
+    const int result = rf_step_domain.apply(&fixture.env, &fixture.model->guests[0], NULL);
+    pthread_join(thread, &second);
+    slow_validation = false;
+    assert_int_equal(result, 0);
+    assert_non_null(second);
+    assert_int_equal(overlaps, 0);
+}
+
 /* Somebody shuts it down, and applies the profile a second later: its QEMU was still there, and libvirt took it for running. */
 static void one_that_is_shutting_down_is_started_when_it_is_off(void **state)
 {
@@ -284,6 +324,7 @@ int main(void)
         cmocka_unit_test(an_older_definition_gets_internal_snapshots_and_keeps_added_devices),
         cmocka_unit_test(too_little_memory_is_said_before_the_start),
         cmocka_unit_test(guests_are_started_one_by_one),
+        cmocka_unit_test(definitions_are_validated_one_at_a_time),
         cmocka_unit_test(one_that_is_shutting_down_is_started_when_it_is_off),
         cmocka_unit_test(an_error_of_libvirt_is_not_taken_for_absent),
         cmocka_unit_test(a_state_that_libvirt_cannot_tell_is_not_taken_for_off),
