@@ -15,6 +15,7 @@ import time
 import uuid
 
 from richtfest_lab import host
+from richtfest_lab.benches import qemu_capabilities
 from richtfest_lab.errors import LabError, LabMissing
 from richtfest_lab.native.mounts import power_cut
 
@@ -134,6 +135,8 @@ class Container:
     def __init__(self, name, folder, program):
         self.prepare(name, pathlib.Path(folder) / name, node_root())
         self._install_system(program)
+        qemu_capabilities.stage(self.lower, self.folder / "upper")
+        self.at_boot("qemu-capabilities", qemu_capabilities.BOOT)
         self.stored("/etc/libvirt/qemu.conf").write_text(QEMU_CONF)
         self.stored("/etc/libvirt/libvirtd.conf").write_text(f'host_uuid = "{uuid.uuid4()}"\n')
         self.stored("/etc/hostname").write_text(f"{name}\n")
@@ -260,6 +263,7 @@ class Container:
         self.power_off()
         remove_cgroup(self.cgroup)
         ip("netns", "delete", self.network)
+        qemu_capabilities.keep(self.lower, self.folder / "upper")
 
     def spawn(self, *words, **variables):
         return subprocess.Popen(
