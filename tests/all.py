@@ -207,10 +207,10 @@ SMOKE, REHEARSAL, TOUR = lab_files("smoke", "rehearsal", "tour")
 LAB_GROUPS = {
     "operations": lab_files("hazards", "operations", "pools", "release_state", "replication", "restore",
                             "shared_pools"),
-    "recover": lab_files("recover"),
     "accounts": lab_files("existing_domain", "identity", "identity_profile", "office"),
-    "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
     "drives": lab_files("drives", "shares", "share_watch"),
+    "fleet": lab_files("fleet", "fleet_backup", "fleet_cluster", "fleet_status", "workstation"),
+    "recover": lab_files("recover"),
     "native": lab_files("native_guests"),
 }
 SEPARATE = [SMOKE, REHEARSAL, TOUR, *(path for files in LAB_GROUPS.values() for path in files)]
