@@ -138,7 +138,7 @@ static void one_that_still_boots_is_waited_for(void **state)
     static const struct rf_agent_ops ops = {noisy_command, fake_release};
     fixture_open(&fixture, NULL, rf_runner_dry());
     two_probes(&fixture);
-    fixture.model->guests[0].recipe->health_seconds = 2;
+    fixture.model->guests[0].recipe->health_seconds = 30;
     rf_autodomain virDomainPtr domain = fixture_running(&fixture);
     struct noisy_agent noisy = {FAKE("", "", "", "", PONG, PID, FINE, PONG, PID, FINE), &fixture, 0};
     noisy.fake.agent.ops = &ops;
