@@ -21,7 +21,8 @@ def open_directory():
     from samba.samdb import SamDB
     lp = LoadParm()
     lp.load_default()
-    return SamDB(session_info=system_session(), lp=lp)
+    # With the process-wide schema, Samba would load the schema a second time at the first search.
+    return SamDB(session_info=system_session(), lp=lp, global_schema=False)
 
 
 def quoted(text):
