@@ -10,6 +10,10 @@ from pathlib import Path
 
 from richtfest_lab import host
 
+# Ticks for a guest that runs through many tests. The BIOS polls while the host flushes each write, so the default rate
+# takes up to a fifth of a core.
+SLOW = 9
+
 
 def boot_sector(folder: Path, ticks: int = 2, name: str = "counter") -> bytes:
     """The guest pauses for `ticks` times 55 ms between writes. `name` selects another source beside this file."""

@@ -96,7 +96,7 @@ class PooledSite(Site):
         richtfest(n1, "apply --node")
         richtfest(n1, "cluster ticket n2 --output /root/ticket")
         richtfest(n2, "cluster join -", input=n1.path("/root/ticket").read_text())
-        n1.path("/root/disk").write_bytes(counter.boot_sector(self.folder).ljust(MIB, b"\0")
+        n1.path("/root/disk").write_bytes(counter.boot_sector(self.folder, counter.SLOW).ljust(MIB, b"\0")
                                           + random.Random(1).randbytes(31 * MIB))
         n1.run("qemu-img", "create", "-f", "qcow2", "/root/data", "1G")
         richtfest(n1, "guest import box /root/disk /root/data")

@@ -104,7 +104,7 @@ class RecoverySite(PooledSite):
         for node in others:
             richtfest(n1, f"cluster ticket {node.name} --output /root/ticket")
             richtfest(node, "cluster join -", input=n1.path("/root/ticket").read_text())
-        n1.path("/root/disk").write_bytes(counter.boot_sector(self.folder).ljust(MIB, b"\0")
+        n1.path("/root/disk").write_bytes(counter.boot_sector(self.folder, counter.SLOW).ljust(MIB, b"\0")
                                           + random.Random(1).randbytes(7 * MIB))
         n1.run("qemu-img", "create", "-f", "qcow2", "/root/data", "1G")
         for name in guests:
