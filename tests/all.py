@@ -220,13 +220,15 @@ REQUIRED_IN_CI = {"smoke", "rehearsal", "failover", "pools"}
 ON_REQUEST = {"rehearsal", "tour", "failover", "pools", "machine", "slow"}
 # Each queue is (jobs at a time, jobs), and all queues run at once. Three jobs keep two cores busy, because each also
 # waits; more would make timeouts fire. The longest jobs start first, and the short ones fill the end. The unit tests
-# run four programs at once, so they come after the emulated machine. The network tests mostly wait for packets that
-# must not arrive. The command-line tests follow them, and use the time in which the machine waits.
+# run four programs at once, so they wait for the first free place. They must not be last: their disk tests run one at a
+# time, and would leave a core idle. The network tests mostly wait for packets that must not arrive. The command-line
+# tests follow them, and use the time in which the machine waits.
 QUEUES = [
     (3, [pytest_job("smoke", "-m", "core", SMOKE),
          pytest_job("lab-other", *QUICK, *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
-         *map(lab_job, LAB_GROUPS),
-         ("unit", unit)]),
+         lab_job("operations"),
+         ("unit", unit),
+         *(lab_job(name) for name in LAB_GROUPS if name != "operations")]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE), *cli_jobs(), pytest_job("compat", "tests/compat")]),
     (1, [pytest_job("rehearsal", *QUICK, REHEARSAL), pytest_job("tour", *QUICK, TOUR)]),
     (2, slow_jobs()),
