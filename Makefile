@@ -44,7 +44,7 @@ TEST_ISO := $(BUILD)/test.iso
 LAB_ISO  := $(BUILD)/lab.iso
 RUN_ISO  := $(BUILD)/run.iso
 # The make variables of the sanitizer build, which serves the unit tests and `make lint`. Optimizing it would take
-# longer than running the tests. Most tests need few of the program's 70 libraries, and each one slows every fork.
+# longer than running the tests. A test links only the libraries that it uses, because each one slows every fork.
 SANITIZE  := -fsanitize=address,undefined -fno-sanitize-recover=all
 SANITIZED := BUILD=$(BUILD)/asan CC=$(CLANG) CFLAGS="-O0 -gline-tables-only $(SANITIZE)" HARDEN= \
   LDFLAGS="-fuse-ld=lld -Wl,--as-needed"
