@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from richtfest_lab.faults import full_disk
 from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.pooled_site import richtfest, state
 from richtfest_lab.operations.cases import (
@@ -53,7 +54,7 @@ def test_an_older_file_in_place_of_a_missing_disk_does_not_cost_the_copy(model):
 def test_a_restore_that_failed_at_once_is_not_repeated_with_a_later_backup(model):
     do(model, "backup")
     (meant,) = model.backups
-    model.host.run("sh", "-c", f"fallocate -l $(($(df --output=avail {POOL} | tail -1) - 20000))KiB {POOL}/filler")
+    full_disk.allocate(model.host.path(f"{POOL}/filler"), leave=64 << 20)
     assert "free up space" in refused(model.host, "richtfest backup restore box")
     model.host.run("rm", f"{POOL}/filler")
     time.sleep(1)  # backups are dated in whole seconds

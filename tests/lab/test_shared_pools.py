@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A guest in a shared pool on three container nodes: moves and failovers."""
 
-import contextlib
 import fcntl
 import json
 import os
@@ -12,6 +11,7 @@ import pytest
 import yaml
 
 from richtfest_lab.benches.container import ip, wait_for
+from richtfest_lab.faults import full_disk
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest, state
 from richtfest_lab.nodes.shared_site import SharedSite, apply_edited
@@ -161,8 +161,7 @@ def test_a_drive_of_a_snapshot_is_not_pruned(shared):
 def test_a_guest_changes_its_node_in_a_full_pool(shared):
     shut_down(shared)
     export = shared.site.export
-    with contextlib.suppress(OSError), (export / "fill").open("wb") as file:
-        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(export).free - (1 << 20))
+    full_disk.allocate(export / "fill", leave=1 << 20)
     with pytest.raises(OSError, match="No space"):
         for number in range(10000):
             (export / f"fill{number}").write_bytes(b"x")

@@ -7,6 +7,7 @@ import subprocess
 import time
 
 from richtfest_lab.benches.container import wait_for
+from richtfest_lab.faults import full_disk
 from richtfest_lab.guests import counter
 from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest, state
@@ -20,10 +21,8 @@ def plans(node, words="box"):
 
 
 def fill(node):
-    """Allocates in steps, because XFS refuses to allocate nearly all its free space at once."""
-    node.run("sh", "-ec", f"""cd {BULK_MOUNT}; touch filler rest
-        for size in 1G 32M 1M; do while fallocate -o $(stat -c %s filler) -l $size filler; do :; done; done
-        dd if=/dev/zero of=rest bs=4k 2>&1 | grep 'No space left'""")
+    full_disk.allocate(node.path(f"{BULK_MOUNT}/filler"))
+    node.run("sh", "-c", f"dd if=/dev/zero of={BULK_MOUNT}/rest bs=4k 2>&1 | grep 'No space left'")
 
 
 class Emergencies(Data):
