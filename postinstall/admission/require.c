@@ -118,11 +118,13 @@ static int room_to_keep(const struct rf_node_guest *guest, rf_error **err)
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     const char *name = guest->asked->name;
     for (size_t i = 0; i < disks.count; i++)
-        if (rf_exists(disks.items[i].image) && rf_pool_is_full(guest->node, disks.items[i].pool))
-            return rf_fail(err, RF_BAD_MACHINE,
-                           "pool %s is full, so the present disks of %s cannot be kept there; free up space there (if "
-                           "the disks are intact, 'richtfest guest recover %s' can move them instead)",
-                           disks.items[i].pool, name, name);
+        if (rf_exists(disks.items[i].image) && rf_pool_is_full(guest->node, disks.items[i].pool)) {
+            rf_fail(err, RF_BAD_MACHINE,
+                    "pool %s is full, so the present disks of %s cannot be kept there; free up space there (if the "
+                    "disks are intact, 'richtfest guest recover %s' can move them instead)",
+                    disks.items[i].pool, name, name);
+            return rf_error_mark(err, RF_ERROR_FULL);
+        }
     return 0;
 }
 

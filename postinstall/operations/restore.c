@@ -379,6 +379,8 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
         return -1;
     }
     rf_autojson json_t *record = draft(backup, guest, request, former, err);
+    if (!record && !request->at && !former && err && rf_error_has(*err, RF_ERROR_FULL))
+        rf_missed_note_failure(guest);
     json_object_set(record, "recover", request->choice);
     if (!record || (record != former && json_object_get(former, "pools") && rf_partial_remove(guest, err) < 0) ||
         rf_operation_save(guest->node, guest->asked->name, record, err) < 0)

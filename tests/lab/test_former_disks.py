@@ -51,11 +51,13 @@ def test_an_older_file_in_place_of_a_missing_disk_does_not_cost_the_copy(model):
     model.take_kept(model.standby, "copy-", newest)
 
 
-def test_a_restore_that_failed_at_once_is_not_repeated_with_a_later_backup(model):
+@pytest.mark.parametrize(("free_mib", "reason"), [(64, "reserve for running guests"), (8, "pool main is full")],
+                         ids=["low", "full"])
+def test_a_restore_that_failed_at_once_is_not_repeated_with_a_later_backup(model, free_mib, reason):
     do(model, "backup")
     (meant,) = model.backups
-    full_disk.allocate(model.host.path(f"{POOL}/filler"), leave=64 << 20)
-    assert "free up space" in refused(model.host, "richtfest backup restore box")
+    full_disk.allocate(model.host.path(f"{POOL}/filler"), leave=free_mib << 20)
+    assert reason in refused(model.host, "richtfest backup restore box")
     model.host.run("rm", f"{POOL}/filler")
     time.sleep(1)  # backups are dated in whole seconds
     do(model, "write", "backup")
