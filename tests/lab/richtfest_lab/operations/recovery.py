@@ -21,6 +21,7 @@ def plans(node, words="box"):
 
 
 def fill(node):
+    node.run("touch", f"{BULK_MOUNT}/rest")  # a full file system may refuse a new name
     full_disk.allocate(node.path(f"{BULK_MOUNT}/filler"))
     node.run("sh", "-c", f"dd if=/dev/zero of={BULK_MOUNT}/rest bs=4k 2>&1 | grep 'No space left'")
 
