@@ -172,11 +172,12 @@ def test_a_file_deleted_at_a_full_quota_reaches_the_bin(files, staff, share, fol
     assert ben.may(f'mkdir "{folder}Ä (1)"; put /etc/hosts {folder}a.tmp', share)
     save(ben, share, f'"{folder}{name}"', 1)
     fill(ben, share, folder)
-    soon(lambda: snapshots(files, name), "the snapshot")
+    soon(lambda: snapshots(files, "large"), "a snapshot with both files")
     before = (live := files.path(f"/srv/disk2/{place}/{name}")).stat()
     attributes = {key: os.getxattr(live, key) for key in os.listxattr(live)}
     assert ben.may(f'del {folder}a.tmp; del "{folder}{name}"', share)
     soon(lambda: "text 1" in ben.run(f'get "{own_bin}/{name}" -', share), "the file in the bin")
+    files.run("flock", "/run/richtfest-homes.lock", "true")  # the quota is lifted until the rescue has ended
     (binned,) = files.path(f"/srv/disk2/{place}/Recycle Bin").rglob("*.t*")
     after = binned.stat()
     assert after.st_ino != before.st_ino, "Samba has moved the file itself"
@@ -194,7 +195,7 @@ def test_a_deletion_that_cannot_reach_the_bin_is_reported(files, staff):
     ben, lost = staff[1], files.path("/var/lib/richtfest/permanently-deleted")
     assert ben.may("put /etc/hosts clash; del clash; mkdir clash; put /etc/hosts clash/secret; del clash/secret",
                    "Office")
-    soon(lost.exists, "the list")
+    soon(lambda: lost.exists() and "clash" in lost.read_text(), "the file in the list")
     assert "deleted permanently" in (warning := files.condition()["warning"]) and "secret" not in warning
     assert lost.read_text().endswith("\tAD\\ben\t/srv/shares/office/clash/secret\n") and not lost.stat().st_mode & 0o77
     lost.unlink()
