@@ -172,7 +172,7 @@ def test_a_file_deleted_at_a_full_quota_reaches_the_bin(files, staff, share, fol
     assert ben.may(f'mkdir "{folder}Ä (1)"; put /etc/hosts {folder}a.tmp', share)
     save(ben, share, f'"{folder}{name}"', 1)
     fill(ben, share, folder)
-    soon(lambda: snapshots(files, "large"), "a snapshot with both files")
+    soon(lambda: any((one.parents[1] / "large").exists() for one in snapshots(files, name)), "a snapshot of both files")
     before = (live := files.path(f"/srv/disk2/{place}/{name}")).stat()
     attributes = {key: os.getxattr(live, key) for key in os.listxattr(live)}
     assert ben.may(f'del {folder}a.tmp; del "{folder}{name}"', share)
